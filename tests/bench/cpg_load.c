@@ -84,7 +84,7 @@ static void dispatch(cpg_handle_t handle, int wait_ms)
         fail("cpg_dispatch", error);
 }
 
-/* False: not now. */
+/* Sends one message. Returns false if the daemon says to try again. */
 static bool send_one(cpg_handle_t handle, const char *bytes, size_t size)
 {
     struct iovec iov = {(void *)(uintptr_t)bytes, size};
@@ -165,14 +165,14 @@ static void lone(cpg_handle_t handle, const char *bytes, size_t size, uint64_t s
 }
 
 /*
- * A message every PACE_NS, whether or not the last one has come back. A refused one is not repeated. Runs for
- * three periods of `seconds`, and reports the messages of the second.
+ * Sends a message every PACE_NS, whether or not the last one has come back. A refused one is not repeated.
+ * Runs for three periods of `seconds`, and reports the messages of the second.
  */
 static void paced(cpg_handle_t handle, const char *bytes, size_t size, uint64_t seconds)
 {
     const size_t tries = seconds * 1000000000u / PACE_NS;
-    uint64_t *times_ns =
-        calloc(3 * tries + 1, sizeof(*times_ns)); /* when it was sent, then how long it took */
+    /* Each entry holds a message's send time at first, and its latency once it has come back. */
+    uint64_t *times_ns = calloc(3 * tries + 1, sizeof(*times_ns));
     size_t sent = 0, back = 0;
     size_t first = 0, end = 0; /* the messages of the second period */
 
@@ -195,7 +195,8 @@ static void paced(cpg_handle_t handle, const char *bytes, size_t size, uint64_t 
                 times_ns[back] = clock_ns() - times_ns[back];
         }
     }
-    for (; back < sent; back++) /* these took at least this long */
+    /* For messages that have not come back, count the time so far. */
+    for (; back < sent; back++)
         times_ns[back] = clock_ns() - times_ns[back];
     qsort(times_ns + first, end - first, sizeof(*times_ns), compare);
     printf("{\"tries\": %zu, \"refused\": %zu, \"p50_us\": %.1f}\n", tries, tries - (end - first),
@@ -260,7 +261,7 @@ int main(int argc, char **argv)
     else
         listen_only(handle);
     fflush(stdout);
-    /* The slower one to start still measures with all others sending and listening. */
+    /* Keep up the load for a while, so that clients that started later finish their measurement under it. */
     end_ns = clock_ns() + (strcmp(argv[1], "flood") == 0 ? COOL_DOWN_NS : 0);
     while (clock_ns() < end_ns) {
         (void)send_one(handle, bytes, size);

@@ -33,7 +33,7 @@
 struct ca {
     EVP_PKEY *key;
     X509 *cert;
-    long serial; /* of the next certificate */
+    long serial; /* the serial number of the next certificate */
 };
 
 static void die(const char *what)
@@ -69,7 +69,7 @@ static void add_ca_extension(X509 *cert)
     X509_EXTENSION_free(ext);
 }
 
-/* A certificate for `key`; signed by itself, as a CA, while the CA has no certificate yet. */
+/* Issues a certificate for `key`. The first call, while ca->cert is NULL, makes the self-signed CA. */
 static X509 *issue(struct ca *ca, const char *common_name, EVP_PKEY *key)
 {
     X509 *cert = X509_new();
@@ -94,7 +94,7 @@ static X509 *issue(struct ca *ca, const char *common_name, EVP_PKEY *key)
     return cert;
 }
 
-/* kind: "RSA", or the name of a curve. */
+/* Generates a key. `kind` is "RSA", or the name of an elliptic curve. */
 static EVP_PKEY *make_key(const char *kind)
 {
     EVP_PKEY *key = strcmp(kind, "RSA") == 0 ? EVP_RSA_gen(KEY_BITS) : EVP_EC_gen(kind);

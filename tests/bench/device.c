@@ -53,7 +53,7 @@ static void fail(struct fleet *fleet, struct device *device, const char *why)
 {
     if (device->state == DEVICE_FAILED)
         return;
-    /* This program answers such nodes last, so the arbiter may take them for stalled. */
+    /* Devices that can wait are served last here, so the arbiter may drop them as stalled. They retry. */
     device->tries_again =
         device->can_wait && (device->state == DEVICE_HANDSHAKE || device->state == DEVICE_INIT);
     if (!device->tries_again && fleet->failed++ < FAILURES_SHOWN)
@@ -91,7 +91,7 @@ static void transmit(struct fleet *fleet, struct device *device)
         fail(fleet, device, "a message could not be sent at once");
 }
 
-/* The scratch message, as one of that type with a sequence number; the caller fills in the body. */
+/* Starts a message in the fleet's scratch space, and returns it for the caller to fill in the body. */
 static struct wire_message *new_message(struct fleet *fleet, enum wire_type type, uint32_t seq)
 {
     fleet->message.type = type;
@@ -184,7 +184,7 @@ static void append_membership(struct fleet *fleet, struct device *device, bool a
     wire_encode(&fleet->out, &fleet->message);
 }
 
-/* Quorate, with the other node as the membership has it: as votequorum tells it after a verdict. */
+/* Appends the quorum node list that follows a verdict. With `alone`, it lists the other node as dead. */
 static void append_quorum(struct fleet *fleet, struct device *device, bool alone, bool quorate)
 {
     struct wire_node_list *list = new_node_list(fleet, device, WIRE_LIST_QUORUM);
@@ -197,7 +197,7 @@ static void append_quorum(struct fleet *fleet, struct device *device, bool alone
     wire_encode(&fleet->out, &fleet->message);
 }
 
-/* The upstream device sends these four back to back (section 1). */
+/* Sends the option and the three node lists back to back, as upstream's device does after INIT. */
 static void send_lists(struct fleet *fleet, struct device *device)
 {
     append_set_option(fleet, device);
@@ -221,7 +221,7 @@ void device_send_echo(struct fleet *fleet, struct device *device)
 
 /* ---- receiving ---- */
 
-/* An ACK or NACK for the present ring: accept it, confirm it, and report the resulting quorum. */
+/* Handles a vote. Confirms a VOTE_INFO, and reports the new quorum if the vote for this ring has changed. */
 static void on_vote(struct fleet *fleet, struct device *device)
 {
     enum wire_vote vote = fleet->message.u.vote.vote;
@@ -294,7 +294,9 @@ static void start_tls(struct fleet *fleet, struct device *device)
         device->ssl = tls_client_new(fleet, device->cluster->index, device->fd);
     else if (!send_prepared_hello(device))
         fail(fleet, device, "the ClientHello could not be sent at once");
-    /* Its ClientHello still leaves at once: the arbiter, not this program, must put the others first. */
+    /*
+     * The ClientHello is still sent at once, because the test is whether the arbiter prefers urgent devices.
+     */
     if (device->can_wait)
         move(fleet, device, fleet->epoll_fd, fleet->low_priority_epoll_fd);
 }
@@ -394,7 +396,8 @@ static void carry_on_handshake(struct fleet *fleet, struct device *device)
         device->state = DEVICE_INIT;
         send_init(fleet, device);
     }
-    if (device->can_wait) /* from now on, the other node's vote may depend on its answers */
+    /* Back to normal priority: the other node's vote may now depend on this device's answers. */
+    if (device->can_wait)
         move(fleet, device, fleet->low_priority_epoll_fd, fleet->epoll_fd);
     if (device->state != DEVICE_FAILED)
         read_tls(fleet, device);
@@ -438,7 +441,7 @@ void device_on_event(struct fleet *fleet, struct device *device)
             read_tls(fleet, device);
         else
             read_plain(fleet, device);
-        /* The first flight of TLS follows STARTTLS without an answer in between. */
+        /* The ClientHello follows STARTTLS at once, since the arbiter does not answer STARTTLS. */
         if (device->state == DEVICE_HANDSHAKE)
             carry_on_handshake(fleet, device);
         break;
@@ -450,7 +453,7 @@ void device_on_event(struct fleet *fleet, struct device *device)
     }
 }
 
-/* Every node of every cluster has its own address, as in reality, unless a phase wants it otherwise. */
+/* Returns a loopback address that is unique to the device, or a shared one if fleet->one_address is set. */
 static struct sockaddr_in source_address(const struct fleet *fleet, const struct device *device)
 {
     struct sockaddr_in addr = {.sin_family = AF_INET};

@@ -15,15 +15,16 @@ void device_init(struct device *device, struct cluster *cluster, uint32_t node_i
 void device_fini(struct device *device);
 
 void device_start(struct fleet *fleet, struct device *device); /* begins to connect */
-void device_leave(struct device *device); /* without a clean shutdown; it may start again */
+/* Closes the connection without a clean shutdown, and resets the device so that it can start again. */
+void device_leave(struct device *device);
 void device_on_event(struct fleet *fleet, struct device *device);
 
 void device_send_echo(struct fleet *fleet, struct device *device);
 
-/* NODE_LIST of type membership for device->ring; `alone` or with the other node. */
+/* Reports the membership of device->ring, with this node `alone` or together with the other node. */
 void device_send_membership(struct fleet *fleet, struct device *device, bool alone);
 
-/* Computes its next ClientHello in advance, so that this does not compete with the server for a processor. */
+/* Computes the device's next ClientHello in advance, so that this work takes no CPU from the server later. */
 void device_prepare_hello(struct fleet *fleet, struct device *device);
 
 #endif

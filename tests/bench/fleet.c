@@ -14,7 +14,8 @@
 #define EVENTS_MAX 256
 #define KEEPALIVE_LOOKS_PER_PUMP 64
 #define SETTLE_STEP_MS 100
-#define SETTLE_CPU_NS (NS_PER_MS / 2) /* less than this in a step is idle */
+/* The server counts as idle if it uses less CPU time than this in SETTLE_STEP_MS. */
+#define SETTLE_CPU_NS (NS_PER_MS / 2)
 
 static void cluster_init(struct cluster *cluster, unsigned index)
 {
@@ -79,9 +80,9 @@ void fleet_start_more(struct fleet *fleet)
 }
 
 /*
- * A few devices per call, in turn, so that thousands of idle ones cost next to nothing; and at most one echo
- * per ms, because devices that connected in a burst must not send their echoes in one. While a phase sends
- * echoes to all, none are needed.
+ * Sends an echo for devices that have been silent for a heartbeat interval. Each call checks only a few
+ * devices, so that thousands of idle ones cost little. At most one echo is sent per millisecond, so that
+ * devices that connected in a burst do not send their echoes in a burst.
  */
 static void keep_alive(struct fleet *fleet)
 {

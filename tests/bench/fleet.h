@@ -24,13 +24,13 @@
 #include "tests/bench/names.h"
 #include "tests/bench/process_usage.h"
 
-#define FLEET_NODES 2 /* of a cluster; node ids are 1 and 2 */
+#define FLEET_NODES 2 /* per cluster, with the IDs 1 and 2 */
 
 enum device_state {
     DEVICE_IDLE,
-    DEVICE_CONNECTING, /* TCP */
+    DEVICE_CONNECTING, /* waiting for the TCP connection */
     DEVICE_PREINIT,    /* PREINIT sent */
-    DEVICE_HANDSHAKE,  /* TLS */
+    DEVICE_HANDSHAKE,  /* in the TLS handshake */
     DEVICE_INIT,       /* INIT sent */
     DEVICE_LISTS,      /* lists sent, waiting for the first ACK */
     DEVICE_READY,
@@ -50,13 +50,13 @@ struct device {
     uint32_t seq;
     uint32_t echo_seq;
     bool echo_pending;
-    bool can_wait;    /* says so in PREINIT */
-    bool tries_again; /* it has failed, but connects again as a real device would */
+    bool can_wait;    /* the device tells the arbiter in PREINIT that it can wait */
+    bool tries_again; /* the connection has failed, and the device will reconnect */
     uint64_t started_ns, ready_ns;
     uint64_t sent_ns;         /* when the last message was sent */
-    struct wire_ring_id ring; /* of the last membership reported */
-    enum wire_vote vote;      /* ACK or NACK for that ring; undefined until the verdict */
-    bool vote_confirmed;      /* VOTE_INFO_REPLY sent for that vote */
+    struct wire_ring_id ring; /* the ring that the device last reported */
+    enum wire_vote vote;      /* ACK or NACK for `ring`; undefined until the verdict */
+    bool vote_confirmed;      /* VOTE_INFO_REPLY has been sent for `vote` */
 };
 
 struct cluster {
@@ -66,38 +66,40 @@ struct cluster {
     uint64_t ring_seq;
     bool split;
     uint64_t last_report_ns; /* when the last node reported the present membership */
-    uint64_t decided_ns;     /* when the ACK that was due arrived (all of them, if not split); 0 until then */
+    /* When the winner's ACK arrived, or both ACKs if the cluster is not split. It is 0 until then. */
+    uint64_t decided_ns;
 };
 
 struct fleet_options {
     uint16_t port;
     pid_t server_pid;
     unsigned cluster_count;
-    const char *credentials; /* directory */
+    const char *credentials; /* the directory that bench-credentials has written */
     uint32_t heartbeat_ms;
-    unsigned window; /* devices connecting at a time */
-    bool bare;       /* the server is bench-tls-reference: TLS at once, and echoes, nothing else */
+    unsigned window; /* how many devices may be connecting at a time */
+    /* The server is bench-tls-reference, so devices start TLS at once and send only echoes. */
+    bool bare;
 };
 
 struct fleet {
     struct fleet_options options;
     int epoll_fd;
-    /* devices that can wait: on hosts of their own they would not delay the others */
+    /* The devices that can wait are served last, since on separate hosts they would not delay the others. */
     int low_priority_epoll_fd;
     SSL_CTX *tls;
     EVP_PKEY *cluster_key;
     X509 **cluster_certs; /* one per cluster */
     struct cluster *clusters;
     unsigned device_count;
-    unsigned started, ready, failed; /* devices, so far */
+    unsigned started, ready, failed; /* numbers of devices */
     unsigned echoes_answered;
-    unsigned decided;         /* clusters, since a phase last set it to 0 */
-    unsigned wrong_verdicts;  /* an ACK for the side that must lose */
-    unsigned early_verdicts;  /* an ACK before the other side had confirmed its NACK */
-    uint64_t echo_latency_ns; /* of the echo answered last */
-    unsigned keepalive_next;  /* device to look at next */
+    unsigned decided;         /* the clusters that were decided since a phase reset this */
+    unsigned wrong_verdicts;  /* counts ACKs for the side that should lose */
+    unsigned early_verdicts;  /* counts ACKs before the loser had confirmed its NACK */
+    uint64_t echo_latency_ns; /* the round-trip time of the latest echo */
+    unsigned keepalive_next;  /* the index of the next device to check for silence */
     uint64_t keepalive_sent_ns;
-    bool one_address; /* devices that start now all have the same */
+    bool one_address; /* devices that start now share one source address */
     void (*on_echo)(struct fleet *fleet);
     /* Scratch memory, valid within one call. */
     struct q_buf out;
@@ -107,20 +109,19 @@ struct fleet {
 void fleet_init(struct fleet *fleet, const struct fleet_options *options); /* exits on errors */
 void fleet_fini(struct fleet *fleet);
 
-struct device *fleet_device(struct fleet *fleet,
-                            unsigned index); /* 0 .. device_count-1, cluster by cluster */
+/* Returns a device by its index, which is below device_count. The devices of a cluster are adjacent. */
+struct device *fleet_device(struct fleet *fleet, unsigned index);
 
 /* Starts connecting the next devices, `window` at a time. */
 void fleet_start_more(struct fleet *fleet);
 
-/* Handles what has arrived; waits for up to timeout_ms for it. */
+/* Waits up to `timeout_ms` for socket events, and handles them. */
 void fleet_pump(struct fleet *fleet, int timeout_ms);
 
-/* Continues until the server has been idle for a while (or for timeout_ms): then it has finished all its
- * work. */
+/* Handles events until the server's CPU use shows that it is idle, or for `timeout_ms` at most. */
 void fleet_settle(struct fleet *fleet, unsigned timeout_ms);
 
-/* What the server has used so far. Exits if it has died: there is nothing left to measure. */
+/* Returns the server's CPU time and memory. Exits if the server has died. */
 struct process_usage fleet_server_usage(const struct fleet *fleet);
 
 #endif

@@ -87,7 +87,7 @@ static void parse(int argc, char **argv, struct fleet_options *options, struct p
         usage();
 }
 
-/* The soft limit to what is needed; beyond the hard one only if we may. */
+/* Raises the limit on file descriptors to fit all devices. Raising the hard limit needs privileges. */
 static void raise_fd_limit(unsigned devices)
 {
     struct rlimit limit;

@@ -18,12 +18,16 @@
 
 #define NS_PER_S UINT64_C(1000000000)
 #define SETTLE_MS 5000
-#define ECHO_GRACE_S 3      /* for the answers to the last echoes */
-#define REPORTS_PER_PUMP 32 /* in a storm: read answers now and then while reporting */
-#define SHUFFLE_STEP 7919   /* a prime: visits all clusters, neighbours far apart */
+/* How long an echo phase waits for its last answers. */
+#define ECHO_GRACE_S 3
+/* In a storm, answers are read after every this many reports. */
+#define REPORTS_PER_PUMP 32
+/* Stepping by this prime visits every index once, in a scattered order. */
+#define SHUFFLE_STEP 7919
 #define ARGUMENT_MAX 1000000
 #define RUSH_SAMPLES_MAX 10000
-#define ARRIVAL_GAP_MS 20 /* the first report has long been answered when the second leaves */
+/* The pause between the reports of a cluster's two nodes, in which the arbiter handles the first. */
+#define ARRIVAL_GAP_MS 20
 
 static double seconds(uint64_t ns)
 {
@@ -35,7 +39,7 @@ static uint64_t deadline(unsigned in_s)
     return bench_now_ns() + in_s * NS_PER_S;
 }
 
-/* ---- connect: everybody from SYN to ACK ---- */
+/* ---- connect: all devices connect and get their vote ---- */
 
 static void run_connect(struct fleet *fleet, const struct phase_limits *limits, unsigned unused)
 {
@@ -59,7 +63,9 @@ static void run_connect(struct fleet *fleet, const struct phase_limits *limits, 
 
 /* ---- takeover: the nodes of a dead arbiter arrive, as our devices do ---- */
 
-/* Devices turn when their last answered echo is half a lease old, and have the other half to get the vote. */
+/*
+ * A device changes arbiters when its last answered echo is half a lease old. The other half is its deadline.
+ */
 #define ECHO_INTERVAL_NS (NS_PER_S / 2)
 #define HALF_LEASE_NS (NS_PER_S * 5 / 4)
 
@@ -110,8 +116,7 @@ static void on_echo(struct fleet *fleet)
     samples_add(&echo_samples, fleet->echo_latency_ns);
 }
 
-/* Sends what is due by now; returns how many could not be sent because the device's last echo is still
- * unanswered. */
+/* Sends the echoes that are due. Returns how many were skipped, because a device was not ready for one. */
 static unsigned send_due_echoes(struct fleet *fleet, unsigned *sent, unsigned due)
 {
     unsigned overdue = 0;
@@ -176,8 +181,7 @@ static void pump_for(struct fleet *fleet, unsigned ms)
         fleet_pump(fleet, 1);
 }
 
-/* What something took: time, and CPU time of the server, which does not depend on what else the machine
- * does. */
+/* Samples of elapsed time, and of the server's CPU time, which other load on the machine does not distort. */
 struct effort {
     struct samples time;
     struct samples cpu;
@@ -195,8 +199,10 @@ static void effort_fini(struct effort *effort)
     samples_fini(&effort->cpu);
 }
 
-/* One membership change, reported by one node and, when the arbiter is idle again, by the other: counted from
- * then to the ACK. */
+/*
+ * Splits or merges one cluster. The second node reports after a pause, and the time from that report to the
+ * ACK is measured.
+ */
 static void change_alone(struct fleet *fleet, struct cluster *cluster, bool split, unsigned first,
                          uint64_t end_ns, struct effort *effort)
 {
@@ -252,7 +258,7 @@ static void run_split(struct fleet *fleet, const struct phase_limits *limits, un
 
 /* ---- storm: all clusters at once ---- */
 
-/* One partition of every cluster reports, then the other; which is first differs between clusters. */
+/* Makes one node of every cluster report. Rounds 0 and 1 cover both nodes, in an order that varies. */
 static void report_all(struct fleet *fleet, unsigned round)
 {
     for (unsigned i = 0; i < fleet->options.cluster_count; i++) {
@@ -323,19 +329,19 @@ static pid_t start_crowd(struct fleet *fleet, const struct phase_limits *limits,
         return crowd;
     fleet->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     for (unsigned i = 0; i < voters * FLEET_NODES; i++)
-        device_leave(fleet_device(fleet, i)); /* this process's copies: the connections stay open */
+        device_leave(fleet_device(fleet, i)); /* closes only the child's copies of the sockets */
     fleet->one_address = one_address;
     fleet->started = fleet->ready;
     fleet->failed = 0;
     fleet->options.window = fleet->device_count;
     run_connect(fleet, limits, 0);
     fflush(stdout);
-    /* An exit would close all connections at once, and the voters' last return would wait for that. */
+    /* Stop instead of exiting. Closing all connections at once would distort the voters' last measurement. */
     raise(SIGSTOP);
     _exit(0);
 }
 
-/* One node of the cluster loses its connection and comes back: counted until it has its vote. */
+/* Reconnects one device, and measures the time until it has its vote again. */
 static void leave_and_return(struct fleet *fleet, struct device *device, uint64_t end_ns,
                              struct effort *effort)
 {
@@ -371,7 +377,8 @@ static void run_rush(struct fleet *fleet, const struct phase_limits *limits, uns
 
     effort_init(&votes, 2 * RUSH_SAMPLES_MAX);
     effort_init(&returns, RUSH_SAMPLES_MAX);
-    effort_init(&first_return, 1); /* it waits behind the crowd's hang-ups and plain-text messages */
+    /* The first reconnect is measured separately, because it queues behind the crowd's first messages. */
+    effort_init(&first_return, 1);
     fleet->wrong_verdicts = fleet->early_verdicts = 0;
     while (!crowd_is_done && tried < RUSH_SAMPLES_MAX && fleet->failed == 0) {
         struct cluster *cluster = &fleet->clusters[tried % voters];
@@ -379,11 +386,12 @@ static void run_rush(struct fleet *fleet, const struct phase_limits *limits, uns
 
         change_alone(fleet, cluster, true, first, end_ns, &votes);
         change_alone(fleet, cluster, false, first, end_ns, &votes);
-        if (one_address) /* otherwise whoever comes now is one of the crowd */
+        /* Only if the crowd shares one address can the arbiter tell a reconnecting voter from the crowd. */
+        if (one_address)
             leave_and_return(fleet, &cluster->nodes[first], end_ns, tried == 1 ? &first_return : &returns);
         crowd_is_done = waitpid(crowd, NULL, WNOHANG | WUNTRACED) != 0;
     }
-    if (!crowd_is_done) /* its result comes first, even if a voter has failed */
+    if (!crowd_is_done) /* let the crowd print its result first */
         waitpid(crowd, NULL, WUNTRACED);
     kill(crowd, SIGCONT);
     waitpid(crowd, NULL, 0);

@@ -14,18 +14,22 @@
 #include "tests/bench/fleet.h"
 
 struct phase_limits {
-    unsigned connect_s; /* for all devices to get their ACK */
+    unsigned connect_s; /* the time for all devices to get their ACK */
     unsigned echo_s;    /* length of an echo phase */
-    unsigned split_s;   /* for all clusters that are split one at a time, and for a storm */
+    unsigned split_s;   /* the time limit of a "split" or "storm" phase */
 };
 
 /*
- * Runs "connect", "echo=RATE" (per second, spread evenly over the devices), "split=COUNT" (clusters, one at a
- * time), "storm" (all clusters at once, then all merge again), "rush=COUNT" (all but so many clusters lose
- * their connections and return at once, while the others go on voting), or "flood=COUNT" (the same, but the
- * crowd returns from a single address, and nodes of the others leave and return, too). The last two end with
- * the crowd gone. "takeover=COUNT" takes the place of "connect": all arrive at once, and so many clusters
- * are split. False if that is none of these.
+ * Runs the named phase, or returns false if there is no such phase.
+ *  - "connect" connects all devices.
+ *  - "takeover=COUNT" replaces "connect". All devices arrive at once, and COUNT clusters are split.
+ *  - "echo=RATE" sends RATE echoes per second, spread evenly over the devices.
+ *  - "split=COUNT" splits COUNT clusters, one at a time.
+ *  - "storm" splits all clusters at once, and then merges them again.
+ *  - "rush=COUNT" keeps COUNT clusters voting (the voters), while all others (the crowd) reconnect at once.
+ *  - "flood=COUNT" is like "rush", but the crowd uses a single address, and the voters reconnect too.
+ *
+ * After "rush" and "flood", the crowd stays disconnected.
  */
 bool phase_run(struct fleet *fleet, const struct phase_limits *limits, const char *phase);
 

@@ -8,13 +8,13 @@
 
 #include <sys/types.h>
 
-/* Both get real-time priority, for a phase that measures latency on the clock. */
+/* Gives the server and this process real-time priority, for a phase that measures elapsed time. */
 void priority_raise(pid_t server);
 void priority_restore(pid_t server);
 
 /*
- * For a phase that measures latency in the server's CPU time. From now on, the server shares one CPU with
- * this process and its children, and runs only while they are waiting.
+ * Prepares for a phase that measures latency in the server's CPU time. From now on, the server shares one CPU
+ * with this process and its children, and runs only while they are waiting.
  *
  * To the server, every client then answers at once, as separate machines would. Otherwise a generator that
  * is short of CPU falls behind, and later completes thousands of handshakes in one burst.

@@ -11,14 +11,14 @@
 #include <sys/types.h>
 
 struct process_usage {
-    uint64_t cpu_ns;         /* since the process started */
-    uint64_t resident_bytes; /* now */
+    uint64_t cpu_ns; /* since the process started */
+    uint64_t resident_bytes;
 };
 
-/* False if the process has ended. */
+/* Reads the usage of a process. Returns false if it has ended. */
 bool process_usage_read(pid_t pid, struct process_usage *usage);
 
-/* Monotonic time in ns. */
+/* Returns the monotonic time in nanoseconds. */
 uint64_t bench_now_ns(void);
 
 #endif

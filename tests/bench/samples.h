@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A collection of durations and their percentiles. Owned by a phase; its capacity is fixed when it is
- * made. */
+/* A fixed-capacity collection of durations, from which percentiles are computed. */
 #ifndef QUORATE_TESTS_BENCH_SAMPLES_H
 #define QUORATE_TESTS_BENCH_SAMPLES_H
 
@@ -15,10 +14,9 @@ struct samples {
 
 void samples_init(struct samples *samples, size_t capacity); /* exits without memory */
 void samples_fini(struct samples *samples);
-void samples_add(struct samples *samples, uint64_t ns); /* dropped when full */
+void samples_add(struct samples *samples, uint64_t ns); /* does nothing when full */
 
-/* The smallest sample that is not below `percent` (1..100) of them, in ms; 0 if there are none. Sorts the
- * bag. */
+/* Returns the nearest-rank percentile (1 to 100) in milliseconds, or 0 without samples. Sorts the samples. */
 double samples_percentile_ms(struct samples *samples, unsigned percent);
 
 #endif

@@ -98,7 +98,7 @@ static void accept_all(int epoll_fd, int listen_fd, SSL_CTX *ctx)
     }
 }
 
-/* SSL_read also carries the handshake on. */
+/* Echoes what has arrived. SSL_read() also drives the handshake. */
 static void on_readable(struct connection *conn)
 {
     char bytes[READ_SIZE];

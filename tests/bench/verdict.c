@@ -67,7 +67,9 @@ void cluster_on_vote(struct fleet *fleet, struct cluster *cluster, struct device
 {
     const struct device *peer = &cluster->nodes[FLEET_NODES - device->node_id];
 
-    /* A node that has left holds nothing after its lease, and its rival rightly gets the vote. */
+    /*
+     * If the peer is disconnected, its lease expires, and this node may get the vote despite the tie-breaker.
+     */
     if (device->vote != WIRE_VOTE_ACK || peer->state != DEVICE_READY)
         return;
     if (cluster->split)

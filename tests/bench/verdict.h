@@ -8,17 +8,16 @@
 
 #include "tests/bench/fleet.h"
 
-/* A new membership for the cluster: each node alone, or both together again. The reports are still to be
- * sent. */
+/* Starts a new ring, in which the two nodes are split or together. cluster_report() sends their reports. */
 void cluster_change(struct cluster *cluster, bool split);
 
-/* One node reports the present membership; records the time, because the last one counts. */
+/* Makes one node report the present membership. Latency is measured from the cluster's latest report. */
 void cluster_report(struct fleet *fleet, struct cluster *cluster, unsigned node_index);
 
-/* The device is on the losing side of a split. */
+/* Returns whether the device is on the losing side of a split. */
 bool cluster_must_refuse(const struct device *device);
 
-/* A device has accepted an ACK or NACK for its present ring, and confirmed it if it had to. */
+/* Checks a vote that a device has just received for its present ring, and counts wrong or early ACKs. */
 void cluster_on_vote(struct fleet *fleet, struct cluster *cluster, struct device *device);
 
 #endif

@@ -31,7 +31,7 @@ struct restore_plan restore;
 static struct history history;
 static struct revocations revoked_now, revoked_then;
 static char options_now[FACTS_TEXT_SIZE], options_then[FACTS_TEXT_SIZE];
-static char members[GIVEN_TEXT_SIZE]; /* of the probe's answer */
+static char members[GIVEN_TEXT_SIZE]; /* the JSON members of the probe's answer */
 static char replaced[FACTS_TEXT_SIZE], replacement[FACTS_TEXT_SIZE];
 
 /* ---- words and numbers ---- */
@@ -272,7 +272,7 @@ static void start_host(const char *name)
 {
     bool is_proxmox = facts.proxmox.is_here;
 
-    if (facts.now != 0) /* touching megabytes of zeros would take longer than the case */
+    if (facts.now != 0) /* skip the slow memset while the facts are still zero */
         memset(&facts, 0, sizeof(facts));
     facts.proxmox.is_here = is_proxmox;
     members[0] = '\0';

@@ -15,16 +15,16 @@ extern struct restore_plan restore;
 #define GIVEN_END (-1)
 #define GIVEN_RESTART (-2)
 
-/* Fills in both. */
+/* Initialises `facts` as a healthy two-node cluster, and `restore` as a harmless restore. */
 void given_init(void);
 
 /*
- * Applies lines up to "wait SECONDS", and returns that number or one of the above. Exits with a message if a
- * line makes no sense.
+ * Applies lines until "wait SECONDS", and returns the seconds. Returns GIVEN_RESTART at a line "restart", and
+ * GIVEN_END at the end of the input. Exits with a message if a line is invalid.
  */
 int given_read(FILE *lines);
 
-/* The corosync.conf that goes with the facts. */
+/* Writes a corosync.conf that matches the facts. */
 void given_conf(char text[GIVEN_TEXT_SIZE]);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * quorate without its shell: run_case COMMAND [ARGUMENT...] <FACTS. It prints what the logic writes, and in
- * brackets what the logic tells the shell to do.
+ * Runs quorate's logic without its I/O: run_case COMMAND [ARGUMENT...] <FACTS. It prints the command's
+ * output, and in brackets the side effects that the real command would have.
  */
 #include <err.h>
 #include <string.h>
@@ -113,7 +113,7 @@ static void put_counted(const struct alerts *alerts, const struct notice *notice
     }
 }
 
-/* The sender has run for a while, and looks every second. The last facts stay for a quarter of an hour. */
+/* Prints the alerts of a long-running sender that polls every second. The last facts stay for 15 minutes. */
 static void run_notify(char **words)
 {
     uint64_t start_ms = (uint64_t)facts.now * 1000;

@@ -6,11 +6,12 @@
 
 #include "common/base/printable.h"
 
-#define ACTIONS_MAX 32 /* of one step */
+#define ACTIONS_MAX 32 /* per step */
 #define BYTES_MAX 65536
-#define TIMES_MAX 4 /* AGENT_EV_TIME at one moment, until the deadline moves on */
+/* The agent's deadline must advance after this many AGENT_EV_TIME events at the same instant. */
+#define TIMES_MAX 4
 
-static struct wire_message message; /* that the agent sends */
+static struct wire_message message; /* the decoded message that the agent has sent */
 
 static void hash_bytes(struct agent_model *model, const void *bytes, size_t size)
 {
@@ -37,19 +38,19 @@ static uint64_t grant_until_ms(const struct agent_model *model)
     uint64_t until_ms = model->grant.live ? model->line.heard_until_ms : model->grant.until_ms;
 
     if (model->line.ready)
-        /* the bounds stated last are what the arbiter goes by */
+        /* The arbiter applies the lease of the current session, even to a vote from an earlier one. */
         until_ms = earliest(until_ms, model->line.heard_until_ms);
     return earliest(until_ms, model->grant.undecided_until_ms);
 }
 
-/* The promise of docs/design/safety.md: an ACK for the present ring, whose lease holds. */
+/* Returns whether docs/design/safety.md allows a YES: it needs an unexpired ACK for the present ring. */
 static bool may_cast_yes(const struct agent_model *model)
 {
     return model->has_ring && !model->shutting_down && model->grant.ack &&
            wire_ring_id_equal(model->grant.ring, model->ring) && model->now_ms < grant_until_ms(model);
 }
 
-/* What the session granted continues as long as our arbiter honours it. */
+/* Ends the session. An ACK from Quorate's arbiter lasts until its lease ends, and upstream's ends at once. */
 static void end_session(struct agent_model *model)
 {
     struct agent_model_line *line = &model->line;
@@ -74,7 +75,9 @@ static void begin_session(struct agent_model *model, const struct wire_message *
     assert(heard->u.init_reply.error == WIRE_ERROR_NONE);
     line->ready = true;
     line->group = heard->u.init_reply.group;
-    /* The vote of a group is never taken into a session outside that group. */
+    /*
+     * A vote from a group of arbiters must be withdrawn before a session with an arbiter outside the group.
+     */
     if (model->grant.ack && model->grant.group != 0 && model->grant.group != line->group) {
         model->grant.ack = false;
         assert(model->vote.cast != AGENT_CAST_YES && model->vote.done >= model->vote.polled);
@@ -88,7 +91,7 @@ static void begin_session(struct agent_model *model, const struct wire_message *
     line->echo_answered = 0;
 }
 
-/* Before the step: what the arbiter sends may grant, refuse, or extend a vote. */
+/* Updates the model with a message from the arbiter, which may grant, refuse or extend the vote. */
 static void note_message(struct agent_model *model, const struct wire_message *heard)
 {
     struct agent_model_line *line = &model->line;
@@ -140,8 +143,7 @@ static void check_init(struct agent_model *model)
     assert(message.u.init.heartbeat_ms == model->config->timing.heartbeat_ms);
     assert(message.u.init.lease.lease_ms == model->config->timing.lease_ms);
     line->init_sent_ms = model->now_ms;
-    /* Before the agent introduces itself to another arbiter, votequorum has stopped using what a former one
-     * granted. */
+    /* The vote of the previous arbiter must be withdrawn before the agent sends INIT to another one. */
     if (model->grant.ack && model->grant.group == 0 && strcmp(model->grant.host, line->host) != 0) {
         model->grant.ack = false;
         assert(model->vote.done >= model->vote.polled);
@@ -165,7 +167,7 @@ static void check_confirmation(struct agent_model *model)
 
     assert(confirmation->due && confirmation->conn == model->line.conn && model->line.ready);
     assert(message.seq == confirmation->seq);
-    /* Not in the step that brings it: the voter has not been told yet. */
+    /* A vote may be confirmed only after the voter has cast it, so never in the step in which it arrives. */
     assert(confirmation->cast_sequence != 0 && model->vote.done >= confirmation->cast_sequence);
     assert(!confirmation->nack ||
            (model->vote.cast == AGENT_CAST_NO && wire_ring_id_equal(model->vote.ring, model->ring)));
@@ -227,7 +229,7 @@ static void check_connect(struct agent_model *model, const struct agent_action *
 
     assert(line->stage == NO_CONNECTION || line->stage == LOOKUP);
     assert(action->conn > line->conn && action->address < line->address_count);
-    /* now, or by a former lookup */
+    /* The host must have been resolved, by this lookup or an earlier one. */
     assert(line->resolved != NULL && strcmp(line->resolved, line->host) == 0);
     line->stage = DIALLING;
     line->conn = action->conn;
@@ -244,7 +246,7 @@ static void check_close(struct agent_model *model, const struct agent_action *ac
     end_session(model);
 }
 
-/* When the voter acts on its own: there is always such a time while there is a core. */
+/* Checks a cast's until_ms, at which the voter acts by itself. It must be bounded while there is a ring. */
 static void check_end(const struct agent_model *model, const struct agent_action *action)
 {
     uint64_t heard_until_ms = model->line.ready ? model->line.heard_until_ms : 0;
@@ -286,7 +288,7 @@ static void check_cast(struct agent_model *model, const struct agent_action *act
         model->withdrawal = action->sequence;
 }
 
-/* When the vote is withdrawn, or it is clear that the voter never will withdraw it. */
+/* Checks that the agent stops only after the vote is withdrawn, or the voter has timed out. */
 static void check_stop(struct agent_model *model)
 {
     assert(model->shutting_down);
@@ -298,7 +300,7 @@ static void check_stop(struct agent_model *model)
 
 static void check_action(struct agent_model *model, const struct agent_action *action)
 {
-    assert(!model->stopped); /* the stop is the last of all */
+    assert(!model->stopped); /* no action may follow AGENT_ACT_STOP */
     switch (action->type) {
     case AGENT_ACT_RESOLVE:
         check_resolve(model, action);
@@ -351,13 +353,16 @@ static void hash_action(struct agent_model *model, const struct agent_action *ac
         hash_bytes(model, actions_bytes(&model->actions, action->data), action->data.size);
 }
 
-/* What is cast now stays cast between two steps, until the voter ends it. */
+/* Checks the vote that is in force after a step. */
 static void check_vote(struct agent_model *model)
 {
     const struct agent_model_vote *vote = &model->vote;
     bool yes = vote->cast == AGENT_CAST_YES;
 
-    /* The agent is about to introduce itself to another arbiter. A NO for another ring does not prove it. */
+    /*
+     * The agent casts NO before it sends INIT to another arbiter. If the ACK was for an older ring, the NO
+     * may have another reason, so the model keeps that ACK.
+     */
     if (vote->cast == AGENT_CAST_NO && agent_model_is_open(model) && !model->line.ready &&
         model->line.said != WIRE_INIT && model->grant.ack && model->grant.group == 0 &&
         strcmp(model->grant.host, model->line.host) != 0) {
@@ -367,9 +372,9 @@ static void check_vote(struct agent_model *model)
     assert(!yes || may_cast_yes(model));
     assert(!yes || (vote->until_ms > model->now_ms && vote->until_ms <= grant_until_ms(model)));
     assert(!model->has_ring || wire_ring_id_equal(vote->ring, model->ring));
-    /* Nor is the vote lost without need. */
+    /* The agent must also cast YES whenever it may. */
     assert(yes || !may_cast_yes(model) || model->hosts_changed);
-    /* A new ring is not held up for ever. */
+    /* The agent must not hold up a new ring beyond the verdict timeout. */
     assert(vote->cast != AGENT_CAST_NOTHING || !model->has_ring ||
            model->now_ms < model->ring_since_ms + model->verdict_timeout_ms);
 }
@@ -387,8 +392,10 @@ static void check_status(const struct agent_model *model)
     assert((strncmp(status.why, "Yes", 3) == 0) == (status.cast == AGENT_CAST_YES));
 }
 
-/* A device with a ring, and a core that answers, always has something due: in a session an echo, when
- * stopping the stop. */
+/*
+ * Checks that the agent has a deadline whenever it has a ring and a responsive core. In a session it must be
+ * no later than the next echo, and during a shutdown no later than the stop.
+ */
 static void check_deadline(const struct agent_model *model)
 {
     const struct agent_model_line *line = &model->line;
@@ -429,12 +436,14 @@ static void note_ring(struct agent_model *model, struct wire_ring_id ring)
     model->ring = ring;
     model->ring_since_ms = model->now_ms;
     model->verdict_timeout_ms = model->config->timing.verdict_timeout_ms;
-    /* An ACK was about a former ring; a NACK is to be cast for this one. */
+    /*
+     * An unconfirmed ACK is void in the new ring. A NACK is still confirmed, once NO is cast for this ring.
+     */
     model->confirmation.due = model->confirmation.due && model->confirmation.nack;
     model->confirmation.cast_sequence = 0;
 }
 
-/* What an event means in itself, whatever the agent does with it. */
+/* Applies an event to the model, before the agent sees it. */
 static void note_event(struct agent_model *model, const struct agent_event *event)
 {
     if (is_about_connection(event->type) && event->conn != model->line.conn)
@@ -502,8 +511,7 @@ static void note_event(struct agent_model *model, const struct agent_event *even
     }
 }
 
-/* After the step: a VOTE_INFO is confirmed when the voter has carried out the present cast, and then at
- * once. */
+/* Checks that the agent confirms a VOTE_INFO as soon as the voter has completed the present cast. */
 static void check_due_confirmation(struct agent_model *model)
 {
     struct agent_model_confirmation *confirmation = &model->confirmation;
@@ -543,7 +551,7 @@ void agent_model_step(struct agent_model *model, struct agent_event *event)
     }
     check_actions(model);
     if (model->grant.ack && model->now_ms >= grant_until_ms(model))
-        model->grant.ack = false; /* and nothing but a new ACK brings it back */
+        model->grant.ack = false; /* expired: only a new ACK restores the vote */
     if (model->stopped)
         return;
     check_due_confirmation(model);

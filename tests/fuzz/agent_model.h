@@ -11,8 +11,9 @@
 
 #include "qdevice/logic/agent.h"
 
-#define AGENT_MODEL_ECHOES 4096  /* of one session */
-#define AGENT_MODEL_STOP_MS 2000 /* from a shutdown to the stop, whatever the voter does */
+#define AGENT_MODEL_ECHOES 4096 /* the most echoes in one session */
+/* The agent must stop within this time after a shutdown, even if the voter does not answer. */
+#define AGENT_MODEL_STOP_MS 2000
 
 enum agent_model_stage { NO_CONNECTION, LOOKUP, DIALLING, PLAIN, HANDSHAKE, SECURE };
 
@@ -22,11 +23,12 @@ struct agent_model_line {
     uint64_t conn;
     const char *host;
     uint64_t group;
-    uint32_t address_count; /* of the newest lookup that brought any */
-    const char *resolved;   /* whose; NULL: nobody's */
+    uint32_t address_count; /* from the latest successful lookup */
+    const char *resolved;   /* the host of the latest successful lookup, or NULL */
     bool seq_known;
-    uint32_t seq;        /* of the newest message, echoes and confirmations apart */
-    enum wire_type said; /* the newest of these */
+    /* The sequence number of the agent's latest message, not counting echoes and confirmations. */
+    uint32_t seq;
+    enum wire_type said; /* the type of the message that has `seq` */
     uint64_t init_sent_ms;
     bool ready;
     bool lists_said;
@@ -38,25 +40,26 @@ struct agent_model_line {
     uint64_t echo_sent_ms[AGENT_MODEL_ECHOES];
 };
 
-/* The newest ACK, until something ends it. */
+/* The arbiter's latest ACK, and how long it stays valid. */
 struct agent_model_grant {
     bool ack;
     struct wire_ring_id ring;
     const char *host;
     uint64_t group;
-    bool live;                   /* by the session that goes on */
-    uint64_t until_ms;           /* if not */
-    uint64_t undecided_until_ms; /* the arbiter has asked to wait since: not prolonged any more */
+    bool live;         /* the ACK's session is still open, so echoes renew it */
+    uint64_t until_ms; /* when the ACK expires if it is not live */
+    /* A fixed expiry, which is set when the arbiter asks the node to wait. Echoes do not extend it. */
+    uint64_t undecided_until_ms;
 };
 
-/* What the voter, and so votequorum, uses. */
+/* The vote that the agent has told the voter to cast in votequorum. */
 struct agent_model_vote {
     enum agent_cast cast;
     struct wire_ring_id ring;
     uint64_t until_ms;
-    uint64_t sequence; /* told */
-    uint64_t polled;   /* told to poll */
-    uint64_t done;     /* answered */
+    uint64_t sequence; /* the number of the latest cast */
+    uint64_t polled;   /* the latest cast that asked the voter to poll */
+    uint64_t done;     /* the latest cast that the voter has completed */
 };
 
 /* The newest VOTE_INFO, if it is still to be confirmed. */
@@ -71,8 +74,8 @@ struct agent_model_confirmation {
 struct agent_model {
     struct agent *agent;
     struct actions actions;
-    const struct agent_config *config; /* as given with the newest event */
-    uint64_t now_ms;                   /* the target moves it on */
+    const struct agent_config *config; /* from the latest AGENT_EV_CONFIG */
+    uint64_t now_ms;                   /* advanced by the fuzz target */
     unsigned steps;
     uint64_t hash;
 
@@ -84,7 +87,8 @@ struct agent_model {
     uint32_t verdict_timeout_ms; /* in force when the ring was formed */
     struct agent_model_line line;
     struct agent_model_grant grant;
-    bool hosts_changed; /* since the grant: the agent may take it for another's */
+    /* The arbiter may have changed since the ACK, so the agent is allowed to drop its vote. */
+    bool hosts_changed;
     struct agent_model_vote vote;
     struct agent_model_confirmation confirmation;
     bool run_pending;
@@ -92,7 +96,7 @@ struct agent_model {
     uint64_t run_sequence;
     bool shutting_down;
     uint64_t shutdown_ms;
-    uint64_t withdrawal; /* sequence of the NO of the shutdown */
+    uint64_t withdrawal; /* the number of the NO cast that the shutdown caused */
     bool stopped;
 };
 
@@ -100,16 +104,16 @@ void agent_model_init(struct agent_model *model, uint64_t now_ms);
 void agent_model_fini(struct agent_model *model);
 
 /*
- * One event, at model->now_ms. Only events that agent.h allows, and the first is AGENT_EV_CONFIG, whose
- * configuration must remain valid until the next. Nothing happens once the agent has stopped.
+ * Gives an event to the agent at model->now_ms, and checks the result. The event must be one that agent.h
+ * allows. The first must be AGENT_EV_CONFIG, and a configuration must stay valid until the next replaces it.
+ * Does nothing once the agent has stopped.
  */
 void agent_model_step(struct agent_model *model, struct agent_event *event);
 
-/* The clock has reached the deadline, or another time: AGENT_EV_TIME until the deadline has advanced, which
- * must be soon. */
+/* Sends AGENT_EV_TIME until the agent's deadline is in the future, and asserts that a few events suffice. */
 void agent_model_serve_time(struct agent_model *model);
 
-/* Whether the arbiter's bytes can arrive. */
+/* Returns whether the connection is in a state in which messages from the arbiter can arrive. */
 bool agent_model_is_open(const struct agent_model *model);
 
 #endif

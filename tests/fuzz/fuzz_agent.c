@@ -20,14 +20,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 #define MEMBERS_MANY 400
 #define NODES 8
 
-/* The program being run; reads zeros after its end. */
+/* The unread part of the fuzz input. take() returns zeros after its end. */
 struct program {
     const uint8_t *next;
     size_t left;
 };
 
-static struct wire_message message; /* to be sent */
-static struct wire_message decoded; /* as the shell receives it */
+static struct wire_message message; /* the next message from the arbiter */
+static struct wire_message decoded; /* that message after framing and decoding */
 static struct wire_framer framer;
 static uint64_t framer_conn = UINT64_MAX;
 
@@ -59,7 +59,7 @@ static void hear(struct agent_model *model, const struct wire_frame_message *byt
     agent_model_step(model, &event);
 }
 
-/* Half a message from a former connection does not belong to this one. */
+/* Resets the framer for a new connection, which must not see a partial message from the previous one. */
 static void renew_framer(uint64_t conn)
 {
     if (framer_conn == conn)
@@ -69,7 +69,7 @@ static void renew_framer(uint64_t conn)
     wire_framer_init(&framer, WIRE_SIZE_DEFAULT);
 }
 
-/* Reads as the shell does: message by message, until the connection changes. */
+/* Frames the bytes and passes each message to the agent, as the daemon does, until the connection changes. */
 static void receive(struct agent_model *model, const uint8_t *bytes, size_t size)
 {
     uint64_t conn = model->line.conn;
@@ -96,7 +96,7 @@ static void receive(struct agent_model *model, const uint8_t *bytes, size_t size
     }
 }
 
-/* Sends `message`; the program may damage a byte, or the end. */
+/* Sends `message` to the agent. The fuzz input may corrupt one byte, or truncate the message. */
 static void send_message(struct agent_model *model, struct program *program)
 {
     struct q_buf bytes;
@@ -174,8 +174,7 @@ static void send_echo_reply(struct agent_model *model, struct program *program)
     send_message(model, program);
 }
 
-/* A verdict: an old one, for another ring, or the valid one; with a reason from our arbiter, or any other
- * text. */
+/* Sends a vote. The input decides whether it is stale or for another ring, and which reason it carries. */
 static void send_vote(struct agent_model *model, struct program *program, enum wire_type type)
 {
     static const uint8_t words[] =
@@ -265,7 +264,7 @@ static void disconnect(struct agent_model *model)
     agent_model_step(model, &event);
 }
 
-/* An event of a connection other than the present one has no effect. */
+/* Sends an event for a connection other than the current one, which the agent must ignore. */
 static void speak_for_another(struct agent_model *model, struct program *program)
 {
     static const enum agent_event_type types[] = {AGENT_EV_RESOLVED,   AGENT_EV_CONNECTED,
@@ -301,7 +300,8 @@ static void form_ring(struct agent_model *model, struct program *program)
             members[count++] = id;
     if (kind < 0x80)
         ring = (struct wire_ring_id){1, ring.seq + kind % 8 + 4};
-    else /* one that was there before, which votequorum never says, but a restarted core may come to */
+    else
+        /* Reuse an old ring ID. A running corosync never does that, but a restarted one may. */
         ring = (struct wire_ring_id){1 + kind % 2, 4 + kind % 8u};
     event.u.nodelist.ring_id = ring;
     event.u.nodelist.members = members;
@@ -333,7 +333,7 @@ static void answer_cast(struct agent_model *model, bool newest)
     agent_model_step(model, &event);
 }
 
-/* For the run that was asked for, the one before, or a regular one. */
+/* Reports a heuristics result for the requested run, the run before that, or a regular run. */
 static void answer_heuristics(struct agent_model *model, uint8_t kind)
 {
     struct agent_event event = {.type = AGENT_EV_HEURISTICS};
@@ -345,7 +345,7 @@ static void answer_heuristics(struct agent_model *model, uint8_t kind)
         agent_model_step(model, &event);
 }
 
-/* The 16 bits choose everything that may differ between two readings of the configuration. */
+/* Sends a configuration, whose variable settings are all chosen by the bits of `kind` and `times`. */
 static void configure(struct agent_model *model, uint8_t kind, uint8_t times)
 {
     static const char *const hosts[] = {"one", "two", "three"};
@@ -407,7 +407,7 @@ static void pass_time(struct agent_model *model, struct program *program)
     uint8_t kind = take(program);
     uint64_t deadline = agent_deadline_ms(model->agent);
 
-    if (kind < 0x40) { /* time has passed, but something else is served first */
+    if (kind < 0x40) { /* advance the clock without a timer event */
         model->now_ms += amounts[kind % 8];
         return;
     }
@@ -418,9 +418,9 @@ static void pass_time(struct agent_model *model, struct program *program)
     agent_model_serve_time(model);
 }
 
-/* ---- everybody behaves --------------------------------------------------------------------------- */
+/* ---- correct behaviour of all parties ---- */
 
-/* The next event from a network and an arbiter that work. False: there is none. */
+/* Sends the next event that a working network and arbiter would cause. Returns false if there is none. */
 static bool behave(struct agent_model *model)
 {
     struct agent_status status;
@@ -481,7 +481,7 @@ static void reach_deadline(struct agent_model *model)
     agent_model_serve_time(model);
 }
 
-/* The normal course, some steps far, so that inputs reach deep states quickly. */
+/* Runs `count` steps of correct behaviour, so that short inputs can reach deep states. */
 static void go_on(struct agent_model *model, unsigned count)
 {
     for (unsigned i = 0; i < count && !model->stopped; i++)
@@ -489,8 +489,7 @@ static void go_on(struct agent_model *model, unsigned count)
             reach_deadline(model);
 }
 
-/* Whatever happened before: when all parts do what they should, the node gets its vote, within the time of a
- * pause or two. */
+/* Checks that, from any state, the node gets its vote in bounded time once all parties behave correctly. */
 static void check_liveness(struct agent_model *model)
 {
     uint64_t bound_ms = model->now_ms + 5 * (uint64_t)model->config->timing.pause_ms_max;
@@ -515,7 +514,7 @@ static void check_liveness(struct agent_model *model)
     }
 }
 
-/* The agent stops, and not later than it should, whether the voter answers or not. */
+/* Checks that the agent stops in time after a shutdown, whether or not the voter answers. */
 static void check_end(struct agent_model *model, bool answered)
 {
     shut_down(model);

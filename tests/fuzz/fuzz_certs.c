@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Files that the certificate tools read: the first byte chooses the type of the rest. Everything accepted
- * must pass through the checks and encoders. PKCS #12 is left to OpenSSL's own fuzzing, because the file
- * chooses the number of derivation rounds.
+ * Fuzzes the files that the certificate tools read. The first byte selects the type of file. Everything
+ * accepted must pass through the checks and encoders. PKCS #12 is left to OpenSSL's own fuzzing, because the
+ * file chooses the number of derivation rounds.
  */
 #include <stdint.h>
 #include <string.h>

@@ -174,7 +174,7 @@ static void happen(struct run *run)
     assert(world->task_counts[OUTBOX_LEAVE] <= 1);
 }
 
-/* Everything outstanding arrives; then all requests are answered. */
+/* Completes all messages, reloads and timers, and then checks that every request has been answered. */
 static void come_to_an_end(struct run *run)
 {
     struct service_world *world = &run->world;
@@ -182,7 +182,7 @@ static void come_to_an_end(struct run *run)
     for (unsigned i = 0; i < 4 * WORLD_MESSAGES && world->message_count > 0; i++)
         world_deliver_own(world);
     assert(world->message_count == 0);
-    /* A new key waits as long as a member has not loaded it. */
+    /* Remove all members, because a change of key waits until every member has loaded the new key. */
     for (size_t i = 0; i < run->config.node_count; i++) {
         char name[64];
 

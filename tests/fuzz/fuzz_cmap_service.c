@@ -97,7 +97,7 @@ static void put_name(struct service_world *world, uint8_t *bytes)
 
     ipc_put_u16(bytes, 16, (uint16_t)strlen(name));
     memcpy(bytes + 24, name, strlen(name));
-    if (which >= 200) { /* one of its own */
+    if (which >= 200) { /* take the name from the input instead */
         size_t size = world_take_bytes(world, bytes + 24, which - 199);
 
         ipc_put_u16(bytes, 16, (uint16_t)(which % 2 == 0 ? size : which * 7));
@@ -132,9 +132,10 @@ static void fill_request(struct run *run, uint8_t *bytes, size_t *size)
         *size = 24;
     } else {
         put_name(world, bytes);
-        ipc_put_u32(bytes, 280, world_take_number(world)); /* size, room, step, bits */
+        /* By request: a size, an increment or tracking flags. */
+        ipc_put_u32(bytes, 280, world_take_number(world));
         ipc_put_u32(bytes, 284, world_take(world) > 250 ? UINT32_MAX : 0);
-        ipc_put_u32(bytes, 288, world_take(world)); /* type, cookie */
+        ipc_put_u32(bytes, 288, world_take(world)); /* by request: a value type or a cookie */
         *size = 296 + world_take_bytes(world, bytes + 296, world_take_number(world) % 64);
     }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The editor of corosync.conf behind `quorate join`, `leave` and `set`. A text is either refused, or the
- * result has the same keys in the same order, apart from the device and what it replaces. A second edit
+ * Fuzzes the editor of corosync.conf behind `quorate join`, `leave` and `set`. A text is either refused, or
+ * the result has the same keys in the same order, apart from the device and what it replaces. A second edit
  * changes nothing, and a device that was added can be removed again.
  */
 #include <assert.h>

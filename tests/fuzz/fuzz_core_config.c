@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The core's configuration: a file, and after a byte 0xff a second one, with which the running daemon
- * reloads. Whatever the text, sections are balanced, reading ends, every finding fits into a line, and
- * reading the same text again gives the same findings. Accepted settings obey the rules, all their keys can
- * be published, and a reload leaves exactly the keys of the new configuration; a second reload changes
- * nothing.
+ * Fuzzes the core's configuration. The input is a file, and after a byte 0xff a second one, with which the
+ * running daemon reloads. Whatever the text, sections are balanced, reading ends, every finding fits into a
+ * line, and reading the same text again gives the same findings. Accepted settings obey the rules, all their
+ * keys can be published, and a reload leaves exactly the keys of the new configuration; a second reload
+ * changes nothing.
  */
 #include <assert.h>
 
@@ -25,7 +25,7 @@ static void check_report(const struct conf_report *report, enum q_err err)
         assert(text[0] != '\0' && strlen(text) < sizeof(text) && strchr(text, '\n') == NULL);
         assert(report->items[i].line == 0 || report->items[i].file != NULL);
     }
-    /* a short text too */
+    /* Also exercise truncation, with a tiny buffer. */
     if (report->count > 0)
         conf_finding_text(&report->items[0], text, 8);
 }
@@ -69,7 +69,9 @@ static void check_start(const struct config_host_loaded *loaded)
     conf_report_fini(&report);
 }
 
-/* The secret totem.key is never published. */
+/*
+ * Checks that the live keys match the configured ones, except for the secret totem.key, which must be absent.
+ */
 static void check_same_keys(const struct cmap_store *live, const struct cmap_store *keys)
 {
     struct cmap_value value, other;
@@ -84,7 +86,7 @@ static void check_same_keys(const struct cmap_store *live, const struct cmap_sto
         assert(cmap_store_get(keys, name, &other) == CS_ERROR_OK);
 }
 
-/* Returns whether it was accepted; `live` then has its keys. */
+/* Reloads this text. Returns whether it was accepted, in which case `live` has been updated. */
 static bool reload(const struct core_config *now, struct cmap_store *live, const uint8_t *data, size_t size,
                    struct cmap_changes *changes)
 {

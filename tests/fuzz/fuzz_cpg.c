@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Hostile clients and nodes against the cpg machine, in all states of a synchronisation. Node 1 is ours; its
- * own messages come back in order, when the input says so. What must hold: cpg_check after each step; each
- * request has one answer, a client's message none; events go to connected clients, have the length they state
- * and fit into a ring buffer; messages for other nodes have the length they state and decode; the same input
- * gives the same actions.
+ * Fuzzes the CPG service of node 1 with hostile clients and peers, in all states of a synchronisation. The
+ * node's own messages are delivered back in order, when the input says so. It checks that:
+ *  - cpg_check() passes after each step;
+ *  - each request gets one answer, except a multicast, which gets none;
+ *  - events go to connected clients, have the length that they state, and fit into a ring buffer;
+ *  - messages to other nodes have the length that they state, and can be decoded;
+ *  - the same input gives the same actions.
  *
- * Input: operations, each a byte (the low half; the high half is its argument), then its data.
+ * The input is a sequence of operations, each one byte followed by its data. The low four bits select the
+ * operation, and the high four bits a client or node.
  */
 #include <assert.h>
 #include <stdbool.h>
@@ -26,16 +29,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 #define REQUEST_MCAST 2
 
 enum operation {
-    OP_CONNECT,     /* of the client that the argument names, or its end */
-    OP_REQUEST,     /* a length, then a request of the client */
-    OP_JOIN,        /* a group and a pid */
-    OP_MCAST,       /* some bytes */
-    OP_FRAGMENT,    /* type, whole size, some bytes */
-    OP_BACK,        /* our oldest message comes back */
-    OP_DELIVER,     /* a length, then a message of the node that the argument names, in our order */
-    OP_DELIVER_ODD, /* in the other */
-    OP_PEER,        /* a function, a group and a pid: a message of a node that is well-formed */
-    OP_INIT,        /* members and those that come along, a byte of bits for both */
+    OP_CONNECT,     /* connects or disconnects the client */
+    OP_REQUEST,     /* sends a raw request; data: a length and the bytes */
+    OP_JOIN,        /* joins a group; data: the group, a PID and flags */
+    OP_MCAST,       /* multicasts; data: the length */
+    OP_FRAGMENT,    /* sends a fragment; data: its type, the whole size and its length */
+    OP_BACK,        /* delivers this node's oldest message */
+    OP_DELIVER,     /* delivers a raw message from a peer; data: a length and the bytes */
+    OP_DELIVER_ODD, /* like OP_DELIVER, in the opposite byte order */
+    OP_PEER,        /* delivers a well-formed message from a peer */
+    OP_INIT,        /* starts a synchronisation; data: bits that select the members */
     OP_PROCESS,
     OP_ACTIVATE,
     OP_ABORT,
@@ -54,7 +57,7 @@ struct run {
     const uint8_t *data;
     size_t size;
     uint64_t now_ms;
-    uint64_t conns[CLIENTS]; /* 0: not there */
+    uint64_t conns[CLIENTS]; /* 0 if the client is not connected */
     uint64_t next_conn;
     struct own_message queue[QUEUE_MAX];
     size_t queue_count;
@@ -63,11 +66,11 @@ struct run {
         SYNC_INIT,
         SYNC_SAID,
         SYNC_ABORTED
-    } sync; /* NONE is the only state in which all may be said */
+    } sync; /* ordinary messages are sent only in SYNC_NONE */
     bool had_ring;
     uint64_t seq;
     unsigned answers, done;
-    uint64_t hash; /* of all actions */
+    uint64_t hash; /* a hash of all actions */
 };
 
 static void hash_bytes(struct run *run, const uint8_t *bytes, size_t size)
@@ -84,7 +87,7 @@ static uint8_t take(struct run *run)
     return *run->data++;
 }
 
-/* A copy of exactly that length, so that a sanitizer notices any read beyond it. */
+/* Copies input into a heap block of the exact size, so that a sanitizer catches any overread. */
 static uint8_t *take_bytes(struct run *run, size_t size)
 {
     uint8_t *bytes = calloc(1, size > 0 ? size : 1);
@@ -122,7 +125,7 @@ static void keep_own(struct run *run, const struct outbox_item *item, const uint
     struct cpg_message message;
 
     if (run->queue_count == QUEUE_MAX)
-        return; /* as if there had been no room; only joins and leaves would be missed, see has_room */
+        return; /* drop it; has_room() keeps space for joins and leaves */
     own = &run->queue[run->queue_count++];
     own->size = item->head_size + item->body_size;
     own->for_this_ring = item->for_this_ring;
@@ -177,7 +180,7 @@ static void step(struct run *run, struct service_event *event)
     cpg_check(run->cpg);
 }
 
-/* A step adds at most two messages, and one for a client that ends unasked. */
+/* Returns whether the queue can take two messages from a step, and a leave message for each client. */
 static bool has_room(const struct run *run)
 {
     return run->queue_count + 2 + CLIENTS < QUEUE_MAX;
@@ -326,7 +329,7 @@ static void deliver_peer(struct run *run, uint32_t sender)
     deliver(run, sender, TOTEM_ORDER_OURS, bytes, sizes[function]);
 }
 
-/* Our oldest message, of those that may be sent now. */
+/* Delivers this node's oldest message that may be sent in the present state of synchronisation. */
 static void deliver_own(struct run *run)
 {
     for (size_t i = 0; i < run->queue_count; i++) {
@@ -409,7 +412,7 @@ static void run_event(struct run *run)
 {
     uint8_t byte = take(run);
     size_t client = (size_t)(byte >> 4) % CLIENTS;
-    uint32_t node = 2 + (uint32_t)(byte >> 4) % NODES; /* one of them is never a member */
+    uint32_t node = 2 + (uint32_t)(byte >> 4) % NODES; /* nodes 2 to 5; node 5 is never a member */
 
     switch ((enum operation)(byte % 16)) {
     case OP_CONNECT:

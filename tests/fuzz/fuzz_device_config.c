@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * From -S settings and cmap keys to the device's configuration. Accepted values are within the documented
- * ranges and can be sent to an arbiter; a refusal leaves one printable sentence of bounded size, and nothing
- * else.
+ * Fuzzes the conversion of -S settings and cmap keys into the device's configuration. Accepted values must be
+ * within the documented ranges, and fit for sending to an arbiter. A refusal must leave only one printable
+ * sentence of bounded size. Each line of the input is one of these:
+ *  - "S" and a list of settings;
+ *  - another capital letter, which selects a key from `known`, and its value;
+ *  - a type (t, 1, 2, 4, 8 or o), the name of any key, "=" and its value.
  *
- * Input: lines. "S" and a list of settings; an upper-case letter from A on and the value of the key with that
- * number in `known`, of its own type; or a type (t 1 2 4 8 o), the name of any key, "=" and its value. In
- * values byte 1 means a newline, byte 2 5000 letters. Required keys that are not named have good values,
- * unless the input begins with "-".
+ * In a value, the byte 1 stands for a newline, and the byte 2 for 5000 letters. Required keys that the input
+ * omits get valid values, unless it begins with "-".
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -21,15 +22,15 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 #define LINES_MAX 200
-#define KEY_NAME_MAX 255 /* cmap's */
+#define KEY_NAME_MAX 255 /* cmap's limit */
 
 struct known_key {
     const char *name;
     enum key_type type;
-    const char *good; /* NULL: not needed */
+    const char *good; /* the default of a required key; NULL for an optional key */
 };
 
-/* In this order: A, B, ... without S */
+/* The input selects these keys by the letters A, B, C and so on, skipping S. */
 static const struct known_key known[] = {
     {"quorum.device.model", KEY_TEXT, "net"},
     {"runtime.votequorum.this_node_id", KEY_U32, "1"},
@@ -102,7 +103,7 @@ static void add_key(struct input *input, const char *name, enum key_type type, c
     assert(err == Q_OK || err == Q_ERR_LIMIT);
 }
 
-/* cmap accepts no other names. */
+/* Restricts a key's name to the length and characters that cmap allows. */
 static void clean_name(char *name)
 {
     if (strlen(name) > KEY_NAME_MAX)
@@ -134,7 +135,7 @@ static bool add_settings(struct input *input, char *list)
     struct q_failure why;
     enum q_err err;
 
-    if (strcasestr(list, "gid") != NULL) /* would ask the system for the group */
+    if (strcasestr(list, "gid") != NULL) /* avoid a lookup in the system's group database */
         *list = '\0';
     err = qdevice_settings_parse(&input->settings, 3, arguments, &why);
     assert(err == Q_OK || err == Q_ERR_INVALID);
@@ -143,7 +144,7 @@ static bool add_settings(struct input *input, char *list)
     return err == Q_OK;
 }
 
-/* False: the settings are refused, so the daemon does not start. */
+/* Parses the input. Returns false if the -S settings are refused, so that the daemon would not start. */
 static bool read_input(struct input *input, char *text)
 {
     bool complete = *text != '-';
@@ -211,7 +212,7 @@ static void check_timing(const struct timing *timing, const struct device_limits
     assert(timing->echo_ms >= 1 && timing->echo_ms <= timing->heartbeat_ms);
     assert(timing->lease_ms >= timing->echo_ms);
     assert(timing->heartbeat_ms < 1000 || timing->lease_ms >= 4 * timing->echo_ms);
-    /* Before an upstream arbiter gives the vote away. */
+    /* The vote must end before an upstream arbiter gives it away, after 1.5 heartbeat intervals. */
     assert(timing->heartbeat_ms < 1000 ||
            timing->lease_ms + (uint64_t)timing->hold_ms < (uint64_t)timing->heartbeat_ms * 3 / 2);
     assert(timing->poll_ms >= 1 && timing->connect_timeout_ms >= 1);
@@ -275,8 +276,8 @@ static void check_config(const struct device_config *config, const struct keys *
 
 /* ---- what an agent makes of it ------------------------------------------------------------------- */
 
-static uint64_t conn; /* of the agent's newest connection */
-static uint32_t seq;  /* of its newest message */
+static uint64_t conn; /* the agent's latest connection */
+static uint32_t seq;  /* the sequence number of the agent's latest message */
 
 static void step(struct agent *agent, struct agent_event *event)
 {
@@ -327,7 +328,7 @@ static void answer(struct agent *agent, enum wire_type type)
     q_buf_fini(&bytes);
 }
 
-/* Up to the lists: by then every configured value has been sent. */
+/* Runs an agent with this configuration until it has sent its node lists, and so every configured value. */
 static void check_agent(struct agent_config *config)
 {
     static const uint32_t members[] = {1, 2};

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The framer gives the same messages however the stream arrives: in one piece, in pieces of arbitrary sizes,
- * or read only as far as requested. Its memory is proportional to what arrived.
+ * Fuzzes the framer. It must produce the same messages whether the stream arrives in one piece, in arbitrary
+ * chunks, or exactly as requested. Its memory must be proportional to what has arrived.
  *
- * Input: one byte for the size limit, one for the number n of pieces, n sizes of pieces (used in a circle),
- * stream.
+ * The input is one byte for the size limit, one for a count n, n chunk sizes that are used in rotation, and
+ * then the stream.
  */
 #include <assert.h>
 #include <string.h>
@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 struct input {
     size_t size_max;
     const uint8_t *chunks;
-    size_t chunk_count; /* 0: feed what is wanted */
+    size_t chunk_count; /* 0 feeds as much as wire_framer_wanted() says */
     const uint8_t *stream;
     size_t stream_size;
 };
@@ -67,7 +67,7 @@ static void run(const struct input *input, struct q_buf *events)
         }
         fed += feed(&framer, input->stream + fed, chunk);
         if (input->chunk_count == 0) {
-            /* It never asks for anything after the end of the message. */
+            /* The framer must never ask for bytes beyond the end of the message. */
             size_t before = events->size;
             take_all(&framer, events);
             assert(events->size == before || wire_framer_buffered(&framer) == 0);

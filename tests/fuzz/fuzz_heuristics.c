@@ -22,7 +22,7 @@ static void check_arguments(const struct command_line *line, size_t text_size)
 
     assert(line->count >= 1 && line->count <= COMMAND_LINE_ARGUMENTS_MAX);
     for (size_t i = 0; i < line->count; i++) {
-        assert(line->arguments[i] == at); /* one after the other, nothing between them */
+        assert(line->arguments[i] == at); /* the arguments are contiguous */
         assert(strchr(at, '\n') == NULL);
         at += strlen(at) + 1;
     }
@@ -67,8 +67,7 @@ static void check_quoted_anew(const struct command_line *line, enum quoting quot
     q_buf_fini(&text);
 }
 
-/* Whether quotes are closed and nothing is missing after a backslash, determined independently of the
- * parser. */
+/* Returns whether all quotes and escapes are complete. This check is independent of the parser. */
 static bool is_well_formed(const char *text)
 {
     char quote = '\0';
@@ -105,7 +104,7 @@ static void check_command(const char *text)
     command_line_fini(&line);
 }
 
-/* On one line. */
+/* Returns whether the text parses as a command once its newlines are replaced by spaces. */
 static bool is_a_command(const char *text)
 {
     struct command_line line;
@@ -122,7 +121,9 @@ static bool is_a_command(const char *text)
     return good;
 }
 
-/* As the value of a key it is one line, and otherwise unchanged; an invalid command is refused. */
+/*
+ * Checks the text as a configured command: it is refused if invalid, and otherwise only its newlines change.
+ */
 static void check_configured(const char *text)
 {
     static const char *const needed[][2] = {

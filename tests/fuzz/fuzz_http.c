@@ -26,7 +26,7 @@ static void update(struct http_server *server)
     assert(http_server_update(server, &snapshot));
 }
 
-/* Reads what has arrived, and checks the beginning of the first piece. */
+/* Reads all available bytes, and checks the first status line. Returns `heard` plus the bytes read. */
 static size_t listen_to(int fd, size_t heard)
 {
     static const unsigned known[] = {200, 304, 400, 404, 405, 413, 414, 421, 431, 500, 501, 505};
@@ -47,7 +47,7 @@ static size_t listen_to(int fd, size_t heard)
     return heard;
 }
 
-/* As the HTTP process does it, which looks at the descriptor between its turns. */
+/* Runs the server while it has work, as the main loop of the HTTP process does, but for ten turns at most. */
 static void turn(struct http_server *server)
 {
     struct pollfd wait = {.fd = http_server_fd(server), .events = POLLIN};
@@ -67,7 +67,7 @@ static size_t talk(struct http_server *server, const uint8_t *data, size_t size,
         size_t length = size < piece ? size : piece;
 
         if (send(ends[0], data, length, MSG_NOSIGNAL) <= 0)
-            break; /* the server has had enough */
+            break; /* the server has closed the connection */
         data += length;
         size -= length;
         turn(server);
@@ -86,7 +86,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (server == NULL)
         server = http_server_new(-1, false);
     assert(server != NULL);
-    update(server); /* else it is too old before long */
+    update(server); /* keep the snapshot from expiring */
     if (size > 0)
         (void)talk(server, data + 1, size - 1, (size_t)data[0] * 16 + 1);
     assert(talk(server, (const uint8_t *)good, strlen(good), sizeof(good)) > 0);

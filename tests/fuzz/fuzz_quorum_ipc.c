@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What local clients may send to the services quorum and votequorum: every request is answered once (a
- * registration perhaps later), and answers and events are as long as their headers say.
+ * Fuzzes client requests to the quorum and votequorum services. Every request must be answered once, though a
+ * registration may be answered later. Answers and events must have the length that they state.
  *
- * Input: requests, each a byte for its service and size, then its bytes; if a request is truncated, the rest
- * is missing.
+ * The input is a sequence of requests. Each has one byte for its service and size, and then its content.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -16,7 +15,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 #define CONN 1
-#define ID_MAX 7 /* of answers and events */
+#define ID_MAX 7 /* the highest ID of an answer or event */
 
 struct servers {
     struct votequorum *votequorum;
@@ -45,7 +44,7 @@ static unsigned take_answers(struct servers *servers)
     return answers;
 }
 
-/* Of its own size, so that reading beyond its end is found. */
+/* Sends a request from a heap copy of the exact size, so that a sanitizer catches any overread. */
 static void ask(struct servers *servers, bool vote, const uint8_t *data, size_t size)
 {
     uint8_t *bytes = malloc(size);
@@ -109,7 +108,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         size--;
         if (room > size)
             room = size;
-        if (room >= IPC_REQUEST_SIZE) /* the stack refuses others */
+        if (room >= IPC_REQUEST_SIZE) /* the stack never passes on a shorter request */
             ask(&servers, vote, data, room);
         data += room;
         size -= room;

@@ -7,7 +7,8 @@
  * After every step, the arbiter's invariants must hold, its actions must be valid, and it must not send an
  * ACK while a connected rival may hold one. Every input runs twice and must produce identical actions.
  *
- * Long because each kind of event needs a generator, and all of them share the checker's view of the devices.
+ * The file is long because each kind of event needs a generator, and all of them share the checker's view of
+ * the devices.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -22,30 +23,32 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 #define CONNS 8
 #define CLUSTERS 3
 #define STEPS_MAX 600
-#define ACTIONS_MAX 200 /* of one step: notes, a vote for each connection, closes, a record */
+/* The most actions that one step may produce: log notes, a vote per connection, closes and a record. */
+#define ACTIONS_MAX 200
 
-/* The program being run; reads zeros after its end. */
+/* The unread part of the fuzz input. take() returns zeros after its end. */
 struct program {
     const uint8_t *next;
     size_t left;
 };
 
-/* What a device knows, independent of the arbiter, to check it. */
+/* The checker's own model of a device, which is kept independently of the arbiter's state. */
 struct device {
-    uint64_t id;            /* 0: not connected */
-    unsigned cluster;       /* of the PREINIT that was answered */
-    unsigned asked_cluster; /* what it last asked to be, by PREINIT and INIT */
+    uint64_t id;      /* 0 while not connected */
+    unsigned cluster; /* the cluster of the PREINIT that was answered */
+    /* The asked_* fields hold what the device's latest PREINIT and INIT have said. */
+    unsigned asked_cluster;
     uint32_t asked_node_id;
     struct wire_ring_id asked_ring;
     bool ready;
     bool reported;            /* sent lists or options since INIT */
-    struct wire_ring_id ring; /* of the latest INIT or membership list */
+    struct wire_ring_id ring; /* from the latest INIT or membership list */
     uint32_t members;         /* bit n: node n is in the latest membership list */
     uint32_t node_id;
     bool held;         /* an ACK is in force */
-    uint32_t vote_seq; /* of the newest VOTE_INFO */
+    uint32_t vote_seq; /* the sequence number of the latest VOTE_INFO */
     enum wire_vote vote;
-    struct wire_agreement proposed; /* by the arbiter, last */
+    struct wire_agreement proposed; /* the arbiter's latest proposal */
 };
 
 struct state {
@@ -55,10 +58,10 @@ struct state {
     struct device devices[CONNS];
     struct q_buf records[CLUSTERS];
     uint64_t now_ms;
-    uint64_t generation;                   /* of connections */
-    uint64_t persist_cluster_id[CLUSTERS]; /* of the newest PERSIST of each */
+    uint64_t generation;                   /* makes connection IDs unique */
+    uint64_t persist_cluster_id[CLUSTERS]; /* from each cluster's latest PERSIST */
     uint64_t persist_generation[CLUSTERS];
-    uint64_t save_cluster_id[CLUSTERS]; /* of the newest SAVE */
+    uint64_t save_cluster_id[CLUSTERS]; /* from each cluster's latest SAVE */
     uint64_t save_generation[CLUSTERS];
     bool acquiring[CLUSTERS]; /* an ACQUIRE is to be answered */
     unsigned steps;
@@ -107,8 +110,9 @@ static const struct cluster *cluster_of(const struct state *state, const struct 
     return arbiter_find_cluster(state->arbiter, (struct wire_bytes){(const uint8_t *)name, strlen(name)});
 }
 
-/* No connected device outside the receiver's membership may still be casting an ACK, unless that is
- * harmless. */
+/*
+ * Asserts that no connected device outside the receiver's ring holds an ACK, unless the ring is a majority.
+ */
 static void check_ack(struct state *state, const struct device *device)
 {
     const struct cluster *cluster = cluster_of(state, device);
@@ -178,7 +182,7 @@ static void check_persist(struct state *state, const struct arbiter_action *acti
 
     assert(grant_record_decode(&record, actions_bytes(&state->actions, action->data), action->data.size) ==
            Q_OK);
-    cluster = record.name.size - 1; /* cluster_names differ in length */
+    cluster = record.name.size - 1; /* the length of a name identifies its cluster */
     assert(cluster < CLUSTERS);
     q_buf_reset(&state->records[cluster]);
     q_buf_append(&state->records[cluster], actions_bytes(&state->actions, action->data), action->data.size);
@@ -270,7 +274,7 @@ static void note_sent(struct device *device)
     }
 }
 
-/* Whether the arbiter accepts this membership list; a refused list changes nothing. */
+/* Returns whether the arbiter will accept the membership list in `decoded`. */
 static bool is_accepted(struct state *state, const struct device *device)
 {
     const struct wire_node_list *list = &decoded.u.node_list;
@@ -331,7 +335,7 @@ static void deliver(struct state *state, struct device *device, const uint8_t *b
     step(state, &event);
 }
 
-/* Sends `message`; the program may damage a byte. */
+/* Sends `message` to the arbiter. The fuzz input may corrupt one byte. */
 static void send_message(struct state *state, struct program *program, struct device *device)
 {
     struct q_buf bytes;
@@ -367,7 +371,9 @@ static void send_preinit(struct state *state, struct device *device, unsigned cl
     send_message(state, &no_spoil, device);
 }
 
-/* Mostly a device that has stored what the arbiter proposed. */
+/*
+ * Returns a device state that `kind` selects. In half of the cases, the arbiter's proposal has been stored.
+ */
 static struct wire_device_state device_state(const struct device *device, uint8_t kind)
 {
     static const uint32_t lengths_s[] = {300, 10, WIRE_FOREVER_S, 0};
@@ -484,7 +490,9 @@ static void send_raw(struct state *state, struct program *program, struct device
 {
     uint8_t bytes[WIRE_HEADER_SIZE + 64] = {0, take(program) % WIRE_TYPE_COUNT, 0, 0, 0, take(program) % 64};
 
-    /* Identity and membership change only in the ways above, so that the checker knows them. */
+    /*
+     * Skip a raw PREINIT or INIT, which would change the device's identity without the checker's knowledge.
+     */
     if (bytes[1] == WIRE_PREINIT || bytes[1] == WIRE_INIT) {
         return;
     }
@@ -520,7 +528,7 @@ static void establish_tls(struct state *state, struct program *program, struct d
     }
 }
 
-/* ---- what is not a device's ---------------------------------------------------------------------- */
+/* ---- events that do not come from a device ---- */
 
 static void pass_time(struct state *state, struct program *program)
 {
@@ -568,7 +576,7 @@ static void confirm_off(struct state *state, uint8_t kind)
     step(state, &event);
 }
 
-/* Several arbiters: the store says whose the cluster is. */
+/* Answers an ACQUIRE as the shared store of a group of arbiters would: the cluster is ours, or it is not. */
 static void answer_acquire(struct state *state, uint8_t kind, unsigned cluster)
 {
     struct arbiter_event event = {.type = ARBITER_EV_ACQUIRE_DONE};
@@ -740,9 +748,9 @@ static void run_one(struct state *state, struct program *program)
     }
 }
 
-/* ---- and then they all behave -------------------------------------------------------------------- */
+/* ---- liveness: all devices behave correctly ---- */
 
-/* Slow heartbeats, so that few echoes are needed to stay alive while long leases end. */
+/* Requests the longest heartbeat interval, so that the device stays connected while long leases expire. */
 static void slow_down(struct state *state, struct device *device)
 {
     struct program no_spoil = {NULL, 0};
@@ -753,7 +761,7 @@ static void slow_down(struct state *state, struct device *device)
     send_message(state, &no_spoil, device);
 }
 
-/* A list of all devices that are ready in that device's cluster. */
+/* Sends a node list that names all ready devices of this device's cluster. */
 static void report_all(struct state *state, struct device *device, enum wire_node_list_type type)
 {
     struct program no_spoil = {NULL, 0};
@@ -785,8 +793,9 @@ static void confirm_all(struct state *state)
     }
 }
 
-/* A vote may still be outstanding only while a node that has left may hold one, for whatever time it
- * acquired. */
+/*
+ * Returns whether a node that has left may still hold a vote, which is the one valid reason for no verdict.
+ */
 static bool waits_for_an_expiring_grant(const struct state *state, const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -799,8 +808,8 @@ static bool waits_for_an_expiring_grant(const struct state *state, const struct 
 }
 
 /*
- * Whatever happened before: when all devices report the same, confirm what they are told and records are
- * written, each gets its verdict within bounds.
+ * Checks that, from any state, every device gets a verdict in bounded time once all report the same ring and
+ * confirm their votes, and all records are written.
  */
 static void check_liveness(struct state *state)
 {

@@ -34,13 +34,13 @@ enum operation {
     OP_COUNT
 };
 
-/* The program; reads zeros after its end. */
+/* The unread part of the fuzz input. byte() returns zeros after its end. */
 static const uint8_t *next;
 static size_t left;
 
 static struct totem *ring;
 static struct totem_actions actions;
-static bool is_delayed; /* TOTEM_ACT_DELAY without its end */
+static bool is_delayed; /* a TOTEM_ACT_DELAY has not ended yet */
 static uint64_t now_ms;
 static uint64_t persisted_seq;
 static uint8_t last_token[TOTEM_COMMIT_SIZE_MAX]; /* token or commit token that node 2 sent last */
@@ -58,7 +58,7 @@ static uint8_t byte(void)
     return *next++;
 }
 
-/* Mostly small, sometimes around where numbers wrap. */
+/* Takes a number from the input. Most are small, and some are near 2^31 or 2^32, where comparisons wrap. */
 static uint32_t number(void)
 {
     uint8_t value = byte();
@@ -73,7 +73,7 @@ static uint32_t node(void)
     return byte() % NODES + 1;
 }
 
-/* A list of nodes; or as many unknown nodes as fit. */
+/* Takes a subset of the nodes, or rarely a full list of unknown nodes, from the input. Returns the count. */
 static uint32_t node_list(uint32_t *ids)
 {
     uint8_t mask = byte();
@@ -95,7 +95,7 @@ static uint32_t node_list(uint32_t *ids)
     return count;
 }
 
-/* The ring that node 2 is in, one near to it, a small number, or one that leaves no room for the next. */
+/* Returns node 2's ring ID, or one with a slightly higher, a small, or a nearly maximal sequence number. */
 static struct totem_ring_id some_ring(void)
 {
     struct totem_status status;
@@ -266,8 +266,7 @@ static void send_commit(void)
     receive_message(TOTEM_COMMIT, TOTEM_NOT_MCAST, node());
 }
 
-/* The token comes back as if all others had nothing to send; a commit token comes back with all entries
- * filled in. */
+/* Returns node 2's last token to it, as the other members would. A commit token gets all its entries. */
 static void answer_token(void)
 {
     if (last_token_size == 0 || totem_decode(last_token, last_token_size, &message) != TOTEM_WIRE_OK)
@@ -286,7 +285,7 @@ static void answer_token(void)
     receive_message(TOTEM_COMMIT, TOTEM_NOT_MCAST, node());
 }
 
-/* A node repeats what node 2 sent last. */
+/* Makes another node repeat node 2's last join message, which leads towards consensus. */
 static void agree(void)
 {
     if (last_join_size == 0 || totem_decode(last_join, last_join_size, &message) != TOTEM_WIRE_OK)

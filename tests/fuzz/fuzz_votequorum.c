@@ -37,11 +37,11 @@ struct world {
     struct totem_ring_id ring_id;
     uint8_t members; /* bit i - 1: node i */
     bool synchronising;
-    bool has_turn; /* PROCESS has been said, and not been answered */
-    bool votes;    /* the last poll that was accepted, as long as the device has not been given up */
+    bool has_turn; /* SERVICE_EV_SYNC_PROCESS has not been answered yet */
+    bool votes;    /* the device's last accepted poll has cast its vote */
     unsigned answers;
-    enum cs_error error; /* of the newest answer */
-    uint64_t hash;       /* of all that was given out */
+    enum cs_error error; /* the error code of the latest answer */
+    uint64_t hash;       /* a hash of all output */
 };
 
 static uint8_t take(struct input *input)
@@ -52,7 +52,7 @@ static uint8_t take(struct input *input)
     return *input->bytes++;
 }
 
-/* Small numbers mostly, and the largest. */
+/* Takes a number from the input: usually 0 to 9, and sometimes close to UINT32_MAX. */
 static uint32_t take_number(struct input *input)
 {
     uint8_t byte = take(input);
@@ -67,7 +67,7 @@ static const char *take_name(struct input *input)
     return names[take(input) % 4];
 }
 
-/* ---- what is given out --------------------------------------------------------------------------------- */
+/* ---- checking the output ---- */
 
 static void mix(struct world *world, const void *bytes, size_t size)
 {
@@ -115,7 +115,7 @@ static void check_item(struct world *world, const struct outbox_item *item)
     }
 }
 
-/* What the last call has given out. */
+/* Checks and clears the outbox of the last call. */
 static void check(struct world *world)
 {
     world->answers = 0;
@@ -169,7 +169,7 @@ static void read_config(struct world *world, struct input *input)
     config->device_votes = take_number(input);
 }
 
-/* Our own node, and others as they come. */
+/* Starts the synchronisation of a new ring, with this node and others that the input selects. */
 static void begin(struct world *world, struct input *input)
 {
     uint32_t ids[NODES];
@@ -208,7 +208,7 @@ static void go_on_with_sync(struct world *world, struct input *input)
     }
 }
 
-/* A turn that we could not answer because of a device may have been answered meanwhile. */
+/* Activates the ring if the last step has completed a synchronisation that was waiting for the device. */
 static void activate_if_passed(struct world *world, bool had_turn)
 {
     if (!had_turn || world->has_turn || !world->synchronising)
@@ -259,7 +259,7 @@ static void deliver(struct world *world, struct input *input)
     step(world, &event);
 }
 
-/* Whether the request is one whose answer may come later. */
+/* Returns whether the request is one whose answer may come later. */
 static bool is_answered_later(const struct vq_request *request)
 {
     return request->type == VOTEQUORUM_REGISTER;
@@ -289,7 +289,7 @@ static void ask(struct world *world, struct input *input)
     event.u.client.size = vq_request_encode(&request, bytes);
     voted = world->votes;
     if (request.type == VOTEQUORUM_POLL)
-        world->votes = voted || request.value; /* until it is known whether it is accepted */
+        world->votes = voted || request.value; /* allow either vote during the step */
     step(world, &event);
     if (request.type == VOTEQUORUM_POLL)
         world->votes = world->error == CS_ERROR_OK ? request.value : voted;
@@ -354,7 +354,7 @@ static void happen(struct world *world, struct input *input)
     }
 }
 
-/* The hash of all that was given out. */
+/* Runs one input, and returns the hash of all output. */
 static uint64_t run(struct input input)
 {
     struct world world = {.now_ms = 1000, .ring_id = {OWN, 1}, .hash = UINT64_C(14695981039346656037)};

@@ -30,7 +30,7 @@ static void replay(char *line)
 
     if (name[0] == '\0' || length % 2 != 0 || strspn(digits, "0123456789abcdef") != length)
         fail(name, "expected a name, a space and pairs of hexadecimal digits");
-    /* Of the exact size, so that the sanitizer notices a read of one byte past the end. */
+    /* Allocate the exact size, so that the sanitizer catches a read of even one byte past the end. */
     data = malloc(size);
     if (data == NULL && size > 0)
         fail(name, strerror(errno));
@@ -52,7 +52,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: %s CORPUS.hex\n", argv[0]);
         return 2;
     }
-    /* Names must be written before a crash. */
+    /* Buffer by line, so that an input's name is printed before it can cause a crash. */
     setvbuf(stdout, NULL, _IOLBF, 0);
     printf("1..1\n");
     corpus = fopen(argv[1], "re");

@@ -100,7 +100,7 @@ static void check_message(struct service_world *world, const struct outbox_item 
     assert(item->head_size <= WORLD_MESSAGE_SIZE);
     assert(totem_get_u32(bytes, TOTEM_ORDER_OURS) >> 16 == world->id);
     assert(totem_get_u32(bytes + 8, TOTEM_ORDER_OURS) == item->head_size);
-    assert(world->message_count < WORLD_MESSAGES); /* the target delivers in time */
+    assert(world->message_count < WORLD_MESSAGES); /* world_make_room() prevents this */
     memcpy(message->bytes, bytes, item->head_size);
     message->size = item->head_size;
     world->message_count++;
@@ -179,7 +179,7 @@ void world_gone(struct service_world *world, unsigned client)
     world_step(world, (struct service_event){.type = SERVICE_EV_GONE, .u.client.conn = conn});
 }
 
-/* Of its own size, so that reads beyond its end are detected. */
+/* Returns a heap copy of the exact size, so that a sanitizer catches any overread. */
 static uint8_t *copy(const uint8_t *bytes, size_t size)
 {
     uint8_t *copied = malloc(size > 0 ? size : 1);

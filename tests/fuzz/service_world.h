@@ -19,8 +19,8 @@
 #define WORLD_MESSAGE_SIZE 512
 
 struct world_client {
-    uint64_t conn; /* 0: not there */
-    unsigned owed; /* answers */
+    uint64_t conn; /* 0 if the client is not connected */
+    unsigned owed; /* the number of unanswered requests */
 };
 
 struct world_message {
@@ -39,12 +39,12 @@ struct service_world {
     uint64_t now_ms;
     uint64_t next_conn;
     struct world_client clients[WORLD_CLIENTS];
-    struct world_message messages[WORLD_MESSAGES]; /* of this node, still in the ring */
+    struct world_message messages[WORLD_MESSAGES]; /* this node's undelivered messages */
     size_t message_count;
     struct outbox out;
-    unsigned sync_done_count; /* in all */
+    unsigned sync_done_count; /* how often the service has finished a synchronisation */
     unsigned task_counts[OUTBOX_READY + 1];
-    uint8_t answer[32]; /* the beginning of the newest */
+    uint8_t answer[32]; /* the first bytes of the latest answer */
     uint64_t hash;
 };
 
@@ -52,30 +52,34 @@ void world_init(struct service_world *world, enum service_id id, uint32_t node_i
                 size_t size);
 void world_fini(struct service_world *world);
 
-/* From the input: 0 at its end. */
+/* Takes one byte from the input. Returns 0 after its end. */
 uint8_t world_take(struct service_world *world);
-/* Small numbers mostly, and the largest. */
+/* Takes a number from the input: usually 0 to 24, and sometimes close to UINT32_MAX. */
 uint32_t world_take_number(struct service_world *world);
-/* As many as there are, up to size; the rest is unchanged. Returns how many. */
+/* Copies up to `size` bytes from the input, and returns how many. The rest of `bytes` is unchanged. */
 size_t world_take_bytes(struct service_world *world, uint8_t *bytes, size_t size);
 enum totem_order world_take_order(struct service_world *world);
 
 void world_step(struct service_world *world, struct service_event event);
-/* What a call of the service itself has added to `out`, which was empty before. */
+/* Checks and clears world->out. Use it after calling the service directly, without world_step(). */
 void world_check(struct service_world *world);
 
 void world_connect(struct service_world *world, unsigned client);
 void world_gone(struct service_world *world, unsigned client);
-/* A request with at least a header, which contains its size: the true one if `is_whole`, else perhaps
- * another. If the client is not connected, it connects first. */
+/*
+ * Sends a request, after connecting the client if necessary. `bytes` must have room for a header, whose size
+ * field is set here: correctly if `is_whole`, and otherwise perhaps to a wrong value.
+ */
 void world_ask(struct service_world *world, unsigned client, uint8_t *bytes, size_t size, bool is_whole);
-/* Another node's message, or the oldest of our own. */
+/* Delivers a ring message from `sender` to the service. */
 void world_deliver(struct service_world *world, uint32_t sender, enum totem_order order, const uint8_t *bytes,
                    size_t size);
+
+/* Delivers the oldest message that the service itself has sent, if there is one. */
 void world_deliver_own(struct service_world *world);
-/* The ring returns some of our own before there are more than the world can store. */
+/* Delivers one of the service's own messages if their queue is more than half full. */
 void world_make_room(struct service_world *world);
-/* The same input must have the same result. For LLVMFuzzerTestOneInput; `run` returns the world's hash. */
+/* Calls `run` twice, and asserts that it returns the same hash. Returns 0, for LLVMFuzzerTestOneInput(). */
 int world_run_twice(uint64_t (*run)(const uint8_t *data, size_t size), const uint8_t *data, size_t size);
 void world_mix(struct service_world *world, uint64_t number);
 

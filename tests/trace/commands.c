@@ -13,7 +13,7 @@
 
 #define DEFAULT_HEARTBEAT_MS 8000
 
-/* cluster NAME ALGORITHM TIE-BREAKER [words of INIT] */
+/* `cluster NAME ALGORITHM TIE-BREAKER [KEY=VALUE...]` defines a cluster, and the defaults for its INITs. */
 static bool run_cluster(struct world *world, struct script_line *line)
 {
     struct world_cluster *cluster = &world->clusters[world->cluster_count];
@@ -39,7 +39,7 @@ static bool run_cluster(struct world *world, struct script_line *line)
            read_tie_breaker(line->words[3], &cluster->init.tie_breaker);
 }
 
-/* settings KEY=VALUE...; before the first connection */
+/* `settings KEY=VALUE...` changes the arbiter's settings. It must come before the first connection. */
 static bool run_settings(struct world *world, struct script_line *line)
 {
     struct arbiter_settings *settings = &world->settings;
@@ -95,7 +95,7 @@ static void join_silently(struct world *world, uint32_t node_id, const char *con
     do_config(&act);
 }
 
-/* together {1,2}@1.8 [pass|fail] [kap]: all nodes join, report one membership and get their ACK, not shown */
+/* `together {1,2}@1.8 [pass|fail] [kap]` makes the nodes join, report this ring and get an ACK, silently. */
 static bool run_together(struct world *world, struct script_line *line)
 {
     static struct wire_node_list list; /* too large for the stack */
@@ -130,9 +130,7 @@ static bool run_together(struct world *world, struct script_line *line)
     return good;
 }
 
-/*
- * split {1,2}@1.12 {3,4}@3.12: the members report these rings, and the losers confirm their NACK; not shown
- */
+/* `split {1,2}@1.12 {3,4}@3.12` makes the nodes report these rings, and confirm any NACK, silently. */
 static bool run_split(struct world *world, struct script_line *line)
 {
     static struct wire_node_list list; /* too large for the stack */
@@ -154,7 +152,7 @@ static bool run_split(struct world *world, struct script_line *line)
     return good;
 }
 
-/* nodes {1,2}: the node list of those that arrive from now on */
+/* `nodes {1,2}` sets the configured node list that the verb `arrives` sends from now on. */
 static bool run_nodes(struct world *world, struct script_line *line)
 {
     snprintf(world->clusters[0].nodes, sizeof(world->clusters[0].nodes), "%s",
@@ -188,7 +186,7 @@ static bool read_persist_result(const char *text, enum arbiter_persist_result *r
     return false;
 }
 
-/* records manual | done | volatile | failed: what happens to grant records from now on */
+/* `records manual|done|volatile|failed` sets the outcome of all further writes of grant records. */
 static bool run_records(struct world *world, struct script_line *line)
 {
     world->manual_record = line->word_count == 2 && strcmp(line->words[1], "manual") == 0;
@@ -196,7 +194,7 @@ static bool run_records(struct world *world, struct script_line *line)
            (line->word_count == 2 && read_persist_result(line->words[1], &world->persist_result));
 }
 
-/* persisted done | volatile | failed: the outcome of writing the record shown last */
+/* `persisted done|volatile|failed` completes the latest write of a grant record with this outcome. */
 static bool run_persisted(struct world *world, struct script_line *line)
 {
     enum arbiter_persist_result result;
@@ -208,7 +206,7 @@ static bool run_persisted(struct world *world, struct script_line *line)
     return true;
 }
 
-/* written: the record shown last is in place, and the arbiter dies before it learns of it */
+/* `written` stores the latest grant record without telling the arbiter, as if it crashed just then. */
 static bool run_written(struct world *world, struct script_line *line)
 {
     (void)line;
@@ -216,7 +214,7 @@ static bool run_written(struct world *world, struct script_line *line)
     return true;
 }
 
-/* restart kept | lost */
+/* `restart kept|lost` restarts the arbiter, with or without its grant records. */
 static bool run_restart(struct world *world, struct script_line *line)
 {
     bool lost = line->word_count == 2 && strcmp(line->words[1], "lost") == 0;
@@ -225,7 +223,7 @@ static bool run_restart(struct world *world, struct script_line *line)
     return lost || (line->word_count == 2 && strcmp(line->words[1], "kept") == 0);
 }
 
-/* The rest of the command after its first word, and after a cluster's name followed by a colon. */
+/* Returns the command's text after its first word, and sets *cluster to the arbiter's first cluster. */
 static const char *argument_text(struct world *world, struct script_line *line,
                                  const struct cluster **cluster)
 {
@@ -236,7 +234,7 @@ static const char *argument_text(struct world *world, struct script_line *line,
     return text + strspn(text, " ");
 }
 
-/* why TEXT: the reason of the verdict in force, in full */
+/* `why TEXT` asserts that the reason for the current verdict is exactly TEXT. */
 static bool run_why(struct world *world, struct script_line *line)
 {
     const struct cluster *cluster;
@@ -249,7 +247,7 @@ static bool run_why(struct world *world, struct script_line *line)
     return false;
 }
 
-/* waiting TEXT: what the arbiter is waiting for contains TEXT; "waiting nothing" */
+/* `waiting TEXT` asserts that the arbiter's reason for waiting contains TEXT, or is empty for "nothing". */
 static bool run_waiting(struct world *world, struct script_line *line)
 {
     const struct cluster *cluster;
@@ -263,7 +261,7 @@ static bool run_waiting(struct world *world, struct script_line *line)
     return false;
 }
 
-/* holders 1 2: exactly these nodes may be casting an ACK */
+/* `holders 1 2` asserts that exactly these nodes may be holding the vote. */
 static bool run_holders(struct world *world, struct script_line *line)
 {
     const struct cluster *cluster;
@@ -283,7 +281,7 @@ static bool run_holders(struct world *world, struct script_line *line)
     return false;
 }
 
-/* disk works | fails | hangs | copied | restored | wiped: the arbiter's */
+/* `disk works|fails|hangs|copied|restored|wiped` changes the arbiter's disk. */
 static bool run_disk(struct world *world, struct script_line *line)
 {
     const char *word = line->words[line->word_count - 1];
@@ -307,7 +305,7 @@ static bool run_disk(struct world *world, struct script_line *line)
     return true;
 }
 
-/* saved TEXT: that disk has exactly this record */
+/* `saved TEXT` asserts that the durable record on the arbiter's disk is exactly TEXT. */
 static bool run_saved(struct world *world, struct script_line *line)
 {
     const struct cluster *cluster;
@@ -320,7 +318,7 @@ static bool run_saved(struct world *world, struct script_line *line)
     return false;
 }
 
-/* current 1,2: that disk names exactly these nodes as current; "current none" */
+/* `current 1,2` or `current none` asserts which nodes the durable record lists as having current data. */
 static bool run_current(struct world *world, struct script_line *line)
 {
     struct grant_record record;
@@ -335,7 +333,7 @@ static bool run_current(struct world *world, struct script_line *line)
     return false;
 }
 
-/* logged COUNT TEXT: so far, the arbiter has logged TEXT this many times */
+/* `logged COUNT TEXT` asserts that the arbiter has logged TEXT this many times so far. */
 static bool run_logged(struct world *world, struct script_line *line)
 {
     const uint8_t *at = q_buf_bytes(&world->log), *end = at + world->log.size;
@@ -352,7 +350,7 @@ static bool run_logged(struct world *world, struct script_line *line)
     return count == expected;
 }
 
-/* What the arbiter keeps only for its status. Times are relative to now. */
+/* Writes as fields the values that the arbiter keeps only for its status. Times are relative to now. */
 static void describe_status(const struct cluster *cluster, uint64_t now_ms, char line[FIELDS_SIZE])
 {
     fields_add(line, "decided_ms_ago=%" PRIu64 " lacked_record=%d warning=%d", now_ms - cluster->decided_ms,
@@ -371,7 +369,7 @@ static void describe_status(const struct cluster *cluster, uint64_t now_ms, char
     }
 }
 
-/* status KEY VALUE */
+/* `status KEY VALUE` asserts one of the fields of describe_status(). */
 static bool run_status(struct world *world, struct script_line *line)
 {
     const struct cluster *cluster = world_arbiter_cluster(world, &world->clusters[0]);
@@ -397,7 +395,7 @@ static bool run_confirm_off(struct world *world, struct script_line *line)
     return line->word_count == 2;
 }
 
-/* recorded: what follows is what a running arbiter saw (qnetd/server/history.h) */
+/* `recorded` marks the scenario as a recording from a running arbiter (qnetd/server/history.h). */
 static bool run_recorded(struct world *world, struct script_line *line)
 {
     (void)line;
@@ -405,7 +403,7 @@ static bool run_recorded(struct world *world, struct script_line *line)
     return true;
 }
 
-/* whole: all nodes are connected and have the vote, and here the trace begins */
+/* `whole` ends the preamble of a recording: all nodes are now connected and have the vote. */
 static bool run_whole(struct world *world, struct script_line *line)
 {
     (void)line;
@@ -413,10 +411,7 @@ static bool run_whole(struct world *world, struct script_line *line)
     return world->recorded;
 }
 
-/*
- * decided TEXT: what that arbiter decided; compared at the end, since its timers may have been a little
- * late
- */
+/* `decided TEXT` adds a recorded decision. All are compared at the end, since real timers may run late. */
 static bool run_decided(struct world *world, struct script_line *line)
 {
     text_append(&world->expected, "%s\n", line->command + strlen("decided "));

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Carries out the lines of a trace file: those that begin with the name of a device, and all the others. */
+/* Runs the lines of a trace file. Lines that begin with the name of a device are passed on to devices.h. */
 #ifndef QUORATE_TESTS_TRACE_COMMANDS_H
 #define QUORATE_TESTS_TRACE_COMMANDS_H
 
 #include "tests/trace/script.h"
 #include "tests/trace/world.h"
 
-/* False: not understood, or the line's assertion is wrong; then a comment went to standard output. */
+/*
+ * Runs one line. Returns false if it is invalid or its assertion fails, and may print why as a TAP comment.
+ */
 bool run_command(struct world *world, struct script_line *line);
 
 #endif

@@ -13,7 +13,7 @@
 
 static struct wire_message message; /* too large for the stack */
 
-/* A new message of the connection, numbered. */
+/* Starts `message` as the connection's next request, with a new sequence number. */
 static void begin_message(struct world_conn *conn, enum wire_type type)
 {
     memset(&message, 0, sizeof(message));
@@ -99,7 +99,7 @@ static bool read_state_word(const char *word, struct wire_device_state *state)
     return true;
 }
 
-/* The defaults, except for a shorter extended lease. */
+/* Gives an INIT the defaults of Quorate's device, except for a shorter extended lease. */
 static void be_ours(struct wire_init *init, uint64_t *present)
 {
     *present |= WIRE_HAS_LEASE | WIRE_HAS_DEVICE_STATE;
@@ -168,7 +168,7 @@ static bool do_init(const struct act *act)
     return true;
 }
 
-/* connect, preinit, and TLS if it is required; not shown. */
+/* Connects, sends PREINIT, and starts TLS if it is required. The answers are not recorded as outputs. */
 static bool introduce(const struct act *act)
 {
     const char *name = act->conn->cluster->name;
@@ -185,7 +185,7 @@ static bool introduce(const struct act *act)
     return act->conn->id != 0;
 }
 
-/* All steps up to init, with nothing said about them: they must succeed. */
+/* The verb `joins` runs all steps up to INIT, which must succeed. The answers are not recorded as outputs. */
 bool do_joins(const struct act *act)
 {
     bool quiet = act->world->quiet;
@@ -197,7 +197,7 @@ bool do_joins(const struct act *act)
     return understood && act->conn->ready;
 }
 
-/* Like joins, but the arbiter must refuse INIT. That answer is shown. */
+/* The verb `tries` is like `joins`, but the arbiter must refuse the INIT, and its answer is an output. */
 static bool do_tries(const struct act *act)
 {
     const bool understood = introduce(act) && do_init(act), is_refused = !act->conn->ready;
@@ -264,7 +264,9 @@ bool do_membership(const struct act *act)
     return true;
 }
 
-/* joins in that ring, with keep-active-partition and the cluster's node list, and then reports the ring. */
+/*
+ * The verb `arrives` joins, sends keep-active-partition and the node list, and then reports the given ring.
+ */
 static bool do_arrives(const struct act *act)
 {
     const char *at = strchr(act->verb_rest, '@');
@@ -459,7 +461,7 @@ static bool do_slow(const struct act *act)
     return true;
 }
 
-/* told TEXT: the reason it was given last, or the fields with it, contain TEXT */
+/* The verb `told TEXT` asserts that the latest reason or fields that the device received contain TEXT. */
 static bool do_told(const struct act *act)
 {
     char text[VERDICT_REASON_SIZE] = "";
@@ -499,7 +501,6 @@ static const struct {
     {"slow", do_slow},         {"identity", do_identity},
 };
 
-/* "n1: verb..." */
 bool run_device(struct world *world, struct script_line *line)
 {
     char label[WORLD_LABEL_SIZE];

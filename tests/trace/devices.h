@@ -12,21 +12,21 @@
 struct act {
     struct world *world;
     struct world_conn *conn;
-    char **words; /* behind the verb */
+    char **words; /* the words after the verb */
     unsigned word_count;
-    const char *verb_rest; /* what follows the verb in its own word: "{1,2}@1.8" */
+    const char *verb_rest; /* the text attached to the verb, as "{1,2}@1.8" in "M{1,2}@1.8" */
 };
 
 bool run_device(struct world *world, struct script_line *line);
 
-/* Single verbs, for commands that are made of several. */
+/* These run single verbs. commands.c uses them for commands that consist of several steps. */
 bool do_joins(const struct act *act);
 bool do_confirm(const struct act *act);
 bool do_kap(const struct act *act);
 bool do_config(const struct act *act);
 bool do_membership(const struct act *act);
 
-/* One "key=value" of INIT; a lease is also noted in *present. */
+/* Applies one word such as "key=value" to an INIT message, and updates its mask of fields in *present. */
 bool read_init_word(const char *word, struct wire_init *init, uint64_t *present);
 
 #endif

@@ -12,21 +12,21 @@
 enum disk_state { DISK_WORKS, DISK_FAILS, DISK_HANGS };
 
 struct disks {
-    enum disk_state state;       /* of the arbiter's disk */
-    struct q_buf saved;          /* the record on that disk; empty: none */
-    struct q_buf saving;         /* the write that is under way; empty: none */
-    struct arbiter_event answer; /* to that write */
-    struct q_buf copy;           /* made by `disk copied` */
+    enum disk_state state;       /* the state of the arbiter's disk */
+    struct q_buf saved;          /* the record on the arbiter's disk; may be empty */
+    struct q_buf saving;         /* the record that is being written; empty if none is */
+    struct arbiter_event answer; /* the event that will report the end of that write */
+    struct q_buf copy;           /* the copy of `saved` that `disk copied` has made */
     uint64_t ids[26];
 };
 
 void disks_fini(struct disks *disks);
 void disks_copy(struct q_buf *to, const struct q_buf *from);
 
-/* '-' for the ID 0. */
+/* Returns the letter for an agreement ID, and assigns the next one to a new ID. Returns '-' for the ID 0. */
 char disks_letter(struct disks *disks, uint64_t id);
 
-/* An encoded record in the words of README.md: "A 30s 5807ms next B lease 3 30s of 3+4", or "nothing". */
+/* Describes an encoded record as README.md does: "A 30s 5807ms next B lease 3 30s of 3+4", or "nothing". */
 void disks_describe(struct disks *disks, const struct q_buf *bytes, char *text, size_t size);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Runs trace files against the arbiter's logic and compares the answers: run_trace [FILE...] prints TAP, one
- * test per scenario. `run_trace -p FILE` prints the actual answers. The language: tests/trace/README.md.
+ * test per scenario. `run_trace -p FILE` prints the actual answers. tests/trace/README.md describes the
+ * language.
  */
 #include <glob.h>
 #include <stdio.h>
@@ -104,7 +105,7 @@ static bool compare(struct world *world, const struct script_line *line)
     return same;
 }
 
-/* The line as it should be in the file. */
+/* Prints the command with its actual outputs, in the syntax of a trace file. */
 static void print_answers(struct world *world, const struct script_line *line)
 {
     printf("%-27s", line->command);
@@ -114,12 +115,15 @@ static void print_answers(struct world *world, const struct script_line *line)
     printf("\n");
 }
 
-/* Whether the same was decided as by the arbiter that recorded the script. */
+/* Returns whether the replay has led to the same decisions as those in the recording. */
 static bool compare_decisions(struct world *world)
 {
     const struct q_buf *is = &world->decisions, *expected = &world->expected;
 
-    /* Its last timer may have been late, or not due yet when the script ended. */
+    /*
+     * Allow up to one more second, because the last recorded decision may come from a timer that is not yet
+     * due.
+     */
     for (int i = 0; i < 100 && is->size < expected->size; i++)
         world_pass_time(world, 10);
     if (is->size == expected->size && memcmp(q_buf_bytes(is), q_buf_bytes(expected), is->size) == 0)
@@ -153,7 +157,8 @@ static bool run_scenario(struct script_line *lines, size_t count, bool print)
     }
     good = good && (!world.recorded || compare_decisions(&world));
     q_buf_init(&recorded);
-    if (!world.recorded && !print && !world.has_our_devices) /* the history omits their state */
+    /* The history omits the state of Quorate's devices, so scenarios with them cannot be replayed. */
+    if (!world.recorded && !print && !world.has_our_devices)
         history_write(&world.history, world.now_ms, (int64_t)world.now_ms, &recorded);
     world_fini(&world);
     good = good && replays(&recorded);
@@ -161,7 +166,7 @@ static bool run_scenario(struct script_line *lines, size_t count, bool print)
     return good;
 }
 
-/* Whether what the arbiter has recorded of a scenario replays to the same decisions. */
+/* Returns whether what the arbiter has recorded of a scenario replays to the same decisions. */
 static bool replays(const struct q_buf *recorded)
 {
     static const char unknown[] = "granted before the arbiter started";
@@ -170,7 +175,7 @@ static bool replays(const struct q_buf *recorded)
     bool good = true;
     int fd;
 
-    /* It cannot tell that votes of an earlier arbiter's are waited for. */
+    /* A recording cannot reproduce a wait for votes that were granted before the arbiter's restart. */
     if (recorded->size == 0 ||
         memmem(q_buf_bytes(recorded), recorded->size, unknown, strlen(unknown)) != NULL)
         return true;
@@ -232,7 +237,7 @@ static int print_file(const char *path)
     return script == NULL;
 }
 
-/* All of tests/trace/scenarios, by name. */
+/* Runs all files in tests/trace/scenarios in alphabetical order. Returns the number of failures. */
 static unsigned run_all(unsigned *number)
 {
     const char *src = getenv("Q_SRC");

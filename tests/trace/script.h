@@ -18,20 +18,21 @@ struct script_line {
     const char *file;
     unsigned number;
     char command[SCRIPT_TEXT_SIZE];
-    char expected[SCRIPT_TEXT_SIZE]; /* without the arrows; several separated by commas; "" if none */
-    char text[SCRIPT_TEXT_SIZE];     /* storage of words */
-    char *words[SCRIPT_WORDS_MAX];   /* of the command, cut at blanks, but not between braces */
+    /* The expected outputs, separated by commas and without the arrows; "" if there are none. */
+    char expected[SCRIPT_TEXT_SIZE];
+    char text[SCRIPT_TEXT_SIZE];   /* the storage that `words` points into */
+    char *words[SCRIPT_WORDS_MAX]; /* the command, split at blanks outside braces */
     unsigned word_count;
 };
 
 struct script;
 
-/* NULL if the file cannot be read or a line is too long; then a message went to standard output. */
+/* Reads a trace file. Prints a message and returns NULL if it cannot be read, or a line is too long. */
 struct script *script_read(const char *path);
 void script_free(struct script *script);
 unsigned script_scenario_count(const struct script *script);
 const char *script_title(const struct script *script, unsigned scenario);
-/* The lines of one scenario; *count says how many. */
+/* Returns the lines of one scenario, and their number in *count. */
 struct script_line *script_lines(struct script *script, unsigned scenario, size_t *count);
 
 #endif

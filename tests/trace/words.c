@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The value of "key=value" if the word has that key. */
 const char *value_of(const char *word, const char *key)
 {
     size_t size = strlen(key);
@@ -38,7 +37,6 @@ bool read_tie_breaker(const char *text, struct wire_tie_breaker *tie_breaker)
     return tie_breaker->mode != WIRE_TIE_BREAKER_NODE_ID || tie_breaker->node_id != 0;
 }
 
-/* "1.8" */
 bool read_ring(const char *text, struct wire_ring_id *ring)
 {
     return sscanf(text, "%" SCNu32 ".%" SCNu64, &ring->node_id, &ring->seq) == 2;
@@ -55,7 +53,6 @@ bool read_heuristics(const char *text, enum wire_heuristics *heuristics)
     return false;
 }
 
-/* "{1,2}" and what follows it: the ids go to the message's node list. */
 bool read_nodes(const char *text, struct wire_node_list *list, const char **rest)
 {
     static const char *const states[] = {"", ":member", ":dead", ":leaving"};
@@ -86,7 +83,6 @@ bool read_nodes(const char *text, struct wire_node_list *list, const char **rest
     return true;
 }
 
-/* "+12s", "+500ms" */
 bool read_duration(const char *text, uint64_t *duration_ms)
 {
     char unit[4] = "";

@@ -11,7 +11,7 @@
 
 #include "common/wire/wire.h"
 
-/* The value of "key=value" if the word has that key, else NULL. */
+/* Returns the value of "key=value" if the word has that key, else NULL. */
 const char *value_of(const char *word, const char *key);
 
 bool read_algorithm(const char *text, uint32_t *algorithm);                    /* "lms", or any number */
@@ -20,7 +20,7 @@ bool read_ring(const char *text, struct wire_ring_id *ring);                   /
 bool read_heuristics(const char *text, enum wire_heuristics *heuristics); /* "pass", "fail", "undefined" */
 bool read_duration(const char *text, uint64_t *duration_ms);              /* "+12s", "+500ms" */
 
-/* "{1,2:dead}": the nodes go into the list; *rest is what follows. */
+/* Parses a node list such as "{1,2:dead}" into `list`, and points *rest at the text after it. */
 bool read_nodes(const char *text, struct wire_node_list *list, const char **rest);
 
 #endif

@@ -53,7 +53,7 @@ static void fail(const char *format, ...)
     exit(1);
 }
 
-/* ---- who is who ---------------------------------------------------------------------------------- */
+/* ---- clusters and connections ---- */
 
 struct world_cluster *world_cluster(struct world *world, const char *name)
 {
@@ -65,7 +65,7 @@ struct world_cluster *world_cluster(struct world *world, const char *name)
     return NULL;
 }
 
-/* "b.n12x": cluster b (the first one if there is no dot), node 12, and whatever tells instances apart. */
+/* The label "b.n12x" means node 12 of cluster b (by default, the first). The "x" marks another instance. */
 struct world_conn *world_conn(struct world *world, const char *label)
 {
     const char *dot = strchr(label, '.');
@@ -167,7 +167,7 @@ static void note_vote(struct world *world, struct world_conn *conn, const char *
     if ((decoded.present & WIRE_HAS_FIELDS) != 0)
         snprintf(conn->cause, sizeof(conn->cause), "%.*s", (int)decoded.fields.size,
                  (const char *)decoded.fields.data);
-    /* A vote with another ring than the client's latest is void (docs/spec/qnet-protocol.md section 11). */
+    /* A vote for any ring but the client's latest is void (docs/spec/qnet-protocol.md section 11). */
     if (!wire_ring_id_equal(decoded.u.vote.ring_id, conn->ring)) {
         note(world, "%s for ring %" PRIu32 ".%" PRIu64 " %s", word, decoded.u.vote.ring_id.node_id,
              decoded.u.vote.ring_id.seq, conn->label);
@@ -250,7 +250,7 @@ static void on_init_reply(struct world *world, struct world_conn *conn)
 static void on_sent(struct world *world, struct world_conn *conn, const uint8_t *bytes, size_t size)
 {
     if (!wire_decode(bytes, size, &decoded)) {
-        /* The upstream arbiter's only message without a body. */
+        /* Like upstream's, the arbiter has one reply without a body, which the decoder rejects. */
         note(world, "undecodable %s %s", wire_type_name(decoded.type), conn->label);
         return;
     }
@@ -269,7 +269,7 @@ static void on_sent(struct world *world, struct world_conn *conn, const uint8_t 
         on_option_reply(world, conn);
         break;
     case WIRE_ECHO_REPLY:
-        if (!world->timed) /* the routine ones are not shown */
+        if (!world->timed) /* omit the automatic echoes while time passes */
             note(world, "echo %s", conn->label);
         break;
     case WIRE_NODE_LIST_REPLY:
@@ -406,7 +406,7 @@ static void confirm(struct world *world, struct world_conn *conn, uint32_t seq)
 
 static void step(struct world *world, struct arbiter_event *event);
 
-/* settings.shared: no other arbiter of the group is alive. */
+/* Answers ARBITER_ACT_ACQUIRE (with settings.shared) as if no other arbiter of the group were alive. */
 static void grant_acquire(struct world *world, const struct world_cluster *cluster)
 {
     const struct wire_bytes name = {(const uint8_t *)cluster->name, strlen(cluster->name)};
@@ -421,7 +421,9 @@ static void grant_acquire(struct world *world, const struct world_cluster *clust
     grant_record_fini(&record);
 }
 
-/* Applies the event, then what follows by itself: records written, ACKs confirmed. */
+/*
+ * Applies the event, and then the automatic reactions: records are written, and devices confirm their ACKs.
+ */
 static void step(struct world *world, struct arbiter_event *event)
 {
     uint64_t acked[WORLD_CONNS_MAX];

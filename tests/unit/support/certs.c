@@ -23,7 +23,7 @@
 
 extern char **environ;
 
-/* Unlike assert, this also works without assertions, and prints OpenSSL's errors. */
+/* Aborts unless `good`. Unlike assert(), this also works with NDEBUG, and prints OpenSSL's errors. */
 static void must(bool good, const char *what)
 {
     if (good)
@@ -50,8 +50,8 @@ static EVP_PKEY *generate(const char *type, const OSSL_PARAM *parameters)
 }
 
 /*
- * Replaces the function of OpenSSL that EVP_RSA_gen and EVP_EC_gen call, and from version 3.5 on each
- * handshake, too: making RSA keys takes most of a test's time, so a program uses a few of them in turn.
+ * Overrides OpenSSL's key generator, so that RSA keys come from a small pool. Generating each one would take
+ * most of a test's time. EVP_RSA_gen() and EVP_EC_gen() call this, and since OpenSSL 3.5 handshakes do too.
  */
 EVP_PKEY *EVP_PKEY_Q_keygen(OSSL_LIB_CTX *libctx, const char *propq, const char *type, ...)
 {
@@ -100,7 +100,7 @@ static void add_extension(X509 *cert, int nid, const char *value)
     X509_EXTENSION_free(extension);
 }
 
-/* Built by hand, not from configuration text, so that a name can contain any byte. */
+/* Adds the alternative names. They are not parsed from configuration text, so a name can contain any byte. */
 static void add_alternatives(X509 *cert, const char *const *alternatives)
 {
     GENERAL_NAMES *names = sk_GENERAL_NAME_new_null();
@@ -140,7 +140,7 @@ static void set_subject(X509 *cert, const struct test_cert_params *params)
     must(name != NULL, "no memory");
     if (params->common_name != NULL) {
         length = params->common_name_length != 0 ? params->common_name_length : strlen(params->common_name);
-        /* ASN1_STRING by type: the usual function refuses names over 64 bytes. */
+        /* Give the ASN.1 type explicitly, because OpenSSL would otherwise refuse names over 64 bytes. */
         X509_NAME_ENTRY *entry = X509_NAME_ENTRY_create_by_NID(
             NULL, NID_commonName, V_ASN1_UTF8STRING, (const unsigned char *)params->common_name, (int)length);
         must(entry != NULL && X509_NAME_add_entry(name, entry, -1, 0) == 1, "common name");
@@ -204,7 +204,8 @@ void test_cert_free(struct test_cert *cert)
 
 char *test_dir_make(void)
 {
-    const char *parent = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp"; /* stores sync their files */
+    /* Prefer a file system in memory, because the certificate stores sync their files. */
+    const char *parent = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
     char *dir;
 
     must(asprintf(&dir, "%s/quorate-test-XXXXXX", parent) > 0, "no memory");

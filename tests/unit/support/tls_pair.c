@@ -5,7 +5,7 @@
 #include "tests/unit/support/tls_pair.h"
 #include "tests/unit/support/unit.h"
 
-/* More than the flights of the longest handshake. */
+/* No handshake needs this many round trips. */
 #define ROUNDS_MAX 50
 
 void tls_pair_sockets(int *one, int *other)
@@ -37,7 +37,7 @@ enum q_err tls_pair_handshake(struct tls_pair *pair)
             pair->client_err = tls_channel_handshake(&pair->client);
         if (pair->server_err == Q_ERR_AGAIN)
             pair->server_err = tls_channel_handshake(&pair->server);
-        /* A side that gave up hangs up. */
+        /* A side whose handshake has failed shuts its socket down, so that the other side notices. */
         if (pair->server_err != Q_OK && pair->server_err != Q_ERR_AGAIN)
             shutdown(pair->server_fd, SHUT_WR);
         if (pair->client_err != Q_OK && pair->client_err != Q_ERR_AGAIN)

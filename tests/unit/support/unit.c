@@ -11,7 +11,7 @@
 __attribute__((weak)) struct unit_fixture unit_case_fixture;
 __attribute__((weak)) struct unit_fixture unit_group_fixture;
 
-/* Sorted by line, because the compiler may call constructors in any order. */
+/* The registered cases. They are sorted by line, because constructors may run in any order. */
 static struct {
     struct CMUnitTest test;
     int line;

@@ -26,7 +26,7 @@
 #define CMOCKA_DISABLE_DEPRECATION_WARNINGS
 #include <cmocka.h>
 
-/* Either function may be NULL. */
+/* The functions that run before and after a test. Either may be NULL. */
 struct unit_fixture {
     CMFixtureFunction set_up;
     CMFixtureFunction tear_down;

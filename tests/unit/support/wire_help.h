@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Shared by the tests of the wire codec: messages built TLV by TLV, right or wrong, and taken apart.
+ * Helpers for the tests of the wire codec. They build valid or invalid messages TLV by TLV, and decode them.
  */
 #ifndef QUORATE_TESTS_UNIT_SUPPORT_WIRE_HELP_H
 #define QUORATE_TESTS_UNIT_SUPPORT_WIRE_HELP_H
@@ -24,7 +24,7 @@ static inline void append_hex(struct q_buf *buf, const char *hex)
     }
 }
 
-/* Starts a message in an empty buffer; message_end puts the length in. */
+/* Empties the buffer and writes a message header. message_end() fills in the length. */
 static inline void message_begin(struct q_buf *buf, uint16_t type)
 {
     q_buf_reset(buf);
@@ -56,7 +56,7 @@ static inline void append_tlv_u8(struct q_buf *buf, uint16_t type, uint8_t value
     append_tlv(buf, type, &value, 1);
 }
 
-/* A value that obeys the slot's rule. */
+/* Appends the TLV for this slot, with a value that passes the slot's rule. */
 static inline void append_valid_tlv(struct q_buf *buf, uint32_t slot)
 {
     static const uint8_t node_info[] = {0, WIRE_TLV_NODE_ID, 0, 4, 0, 0, 0, 7};
@@ -71,7 +71,7 @@ static inline void append_valid_tlv(struct q_buf *buf, uint32_t slot)
     append_tlv(buf, wire_slot_tlv(slot), value, rule->length == WIRE_LENGTH_EXACT ? rule->size : 8);
 }
 
-/* Decodes from memory of exactly that size, so that a sanitizer sees every read beyond. */
+/* Decodes into `decoded` from a heap copy of the exact size, so that a sanitizer catches any overread. */
 static inline bool decode(const struct q_buf *buf)
 {
     uint8_t *bytes = malloc(buf->size);

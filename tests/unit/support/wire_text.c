@@ -95,7 +95,7 @@ static void add_tie_breaker(struct line *line, struct wire_tie_breaker tie_break
     }
 }
 
-/* Arrays of u16 by their number of entries; a view without data but with a size means all we know. */
+/* Adds the length of an array of u16. A non-zero size without data stands for all `known_count` values. */
 static void add_array(struct line *line, const char *name, struct wire_bytes array, unsigned known_count)
 {
     size_t count = array.data == NULL && array.size > 0 ? known_count : array.size / 2;
@@ -295,7 +295,7 @@ static const char *tls_name(enum wire_tls_supported tls)
     return "unknown";
 }
 
-/* The order table admits for each type only slots that its branch knows. */
+/* Adds one field. The slots come from wire_tlv_order, so each case sees only those of its message type. */
 static void add_field(struct line *line, const struct wire_message *message, uint32_t slot)
 {
     if (slot == WIRE_TLV_MSG_SEQ_NUMBER) {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Messages as captured between upstream programs (docs/spec/qnet-protocol.md), with what they say. All but
- * the echoes with an unknown TLV encode to the very same bytes. Also the seeds of the fuzz corpora.
+ * Messages that were captured between upstream programs (docs/spec/qnet-protocol.md), with their meaning.
+ * Decoding and encoding them gives the same bytes, except for the echoes with an unknown TLV. They also seed
+ * the fuzz corpora.
  */
 #ifndef QUORATE_TESTS_UNIT_SUPPORT_WIRE_VECTORS_H
 #define QUORATE_TESTS_UNIT_SUPPORT_WIRE_VECTORS_H
@@ -13,7 +14,7 @@
 struct wire_vector {
     const char *hex;
     const char *text;      /* as wire_text renders it */
-    bool has_unknown_tlvs; /* which are not encoded again */
+    bool has_unknown_tlvs; /* encoding drops unknown TLVs, so the bytes differ */
 };
 
 #define HEX_MESSAGES                                                                                         \
@@ -25,7 +26,10 @@ struct wire_vector {
     "0017"
 
 static const struct wire_vector wire_vectors[] = {
-    /* A device of 3.0.3 and an arbiter of 3.0.3; the last few, a probe and that arbiter. */
+    /*
+     * Traffic between a device and an arbiter of version 3.0.3. For the last few, a test client was the
+     * device.
+     */
     {"00000000000f0000000400000001000100036c6162", "PREINIT seq=1 cluster=\"lab\"", false},
     {"000100000012000000040000000100020001000003000101", "PREINIT_REPLY seq=1 tls=unsupported client_cert=1",
      false},
@@ -81,7 +85,7 @@ static const struct wire_vector wire_vectors[] = {
     {"000500000006000600020004", "SERVER_ERROR error=4", false},
     {"000800000011000000040000000103e8000568656c6c6f", "ECHO_REQUEST seq=1", true},
     {"000900000011000000040000000103e8000568656c6c6f", "ECHO_REPLY seq=1", true},
-    /* A device at work. */
+    /* Messages from a device in a running cluster. */
     {"00000000000e00000004000000010001000251"
      "53",
      "PREINIT seq=1 cluster=\"QS\"", false},

@@ -17,7 +17,7 @@ int set_up_cmap(void **state)
     cmap_store_init(&keys);
     service = cmap_service_new(ME, &keys);
     driver_init(&driver, service, step);
-    driver_connect(&driver, B); /* the later one first */
+    driver_connect(&driver, B); /* connect out of ID order */
     driver_connect(&driver, A);
     assert_int_equal(driver.out.list.count, 0);
     return 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Shared by the tests of the service cmap: one service with its map of keys, and two clients. Set up and torn
- * down by each test; a program has one at a time.
+ * The fixture for the tests of the cmap service: one service with its key store, and two clients. It is
+ * global, and is set up and torn down for each test.
  */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_CMAP_DRIVER_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_CMAP_DRIVER_H
@@ -10,7 +10,8 @@
 #include "tests/unit/core/support/service_driver.h"
 
 #define ME 2
-#define A 11 /* connections */
+/* A and B are the connection IDs of the two clients. */
+#define A 11
 #define B 12
 
 enum { SET, DELETE, GET, ADJUST, ITERATE, NEXT, ITERATE_END, TRACK, TRACK_END, SET_MAP };

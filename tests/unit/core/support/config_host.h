@@ -40,7 +40,7 @@ static inline bool config_host_address(const char *text, struct conf_address *ad
     return address->family != 0;
 }
 
-/* With a first address of its own; NULL: 10.4.0.1. */
+/* Initialises the facts of the fake host. `own_address` replaces 10.4.0.1, unless it is NULL. */
 static inline void config_host_begin_at(struct conf_facts *facts, const char *own_address)
 {
     const char *const locals[] = {own_address != NULL ? own_address : "10.4.0.1", "10.5.0.1", "fd04::1"};
@@ -96,7 +96,7 @@ struct config_host_loaded {
     struct conf_map map;
     struct core_config config;
     struct conf_report report;
-    unsigned rounds; /* of asking the host */
+    unsigned rounds; /* how often loading had to wait for facts from the host */
 };
 
 static inline void config_host_loaded_init(struct config_host_loaded *loaded)
@@ -113,7 +113,10 @@ static inline void config_host_loaded_fini(struct config_host_loaded *loaded)
     conf_report_fini(&loaded->report);
 }
 
-/* As the loader does it; live: keys of a running daemon, for a reload, or NULL. own_address: as above. */
+/*
+ * Loads a configuration text as the daemon's loader does. For a reload, `live` holds the running daemon's
+ * keys, and otherwise it is NULL. `own_address` is passed to config_host_begin_at().
+ */
 static inline enum q_err config_host_load_at(struct config_host_loaded *loaded, const char *own_address,
                                              const void *text, size_t size, const struct cmap_store *live)
 {

@@ -8,7 +8,8 @@
 #include "core/services/ipc_wire.h"
 
 #define LINE_SIZE 16384
-#define TEXT_MAX 40 /* of a payload in a line; longer ones are counted */
+/* A payload that is longer than this is shown only by its size. */
+#define TEXT_MAX 40
 
 /* ---- text ---------------------------------------------------------------------------------------------- */
 
@@ -31,7 +32,7 @@ static void assert_zero(const uint8_t *bytes, size_t from, size_t to)
         assert_int_equal(bytes[i], 0);
 }
 
-/* Four bytes and the padding behind them. */
+/* Reads a 32-bit field, and asserts that the four bytes of padding after it are zero. */
 static uint32_t field(const uint8_t *bytes, size_t offset)
 {
     assert_zero(bytes, offset + 4, offset + 8);
@@ -259,7 +260,7 @@ void cluster_start(struct cluster *cluster, uint32_t id)
 
     assert_null(node->cpg);
     node->cpg = cpg_new(id);
-    node->ring = ++cluster->next_ring; /* alone */
+    node->ring = ++cluster->next_ring; /* a ring of its own */
     node->syncing = false;
 }
 
@@ -359,7 +360,7 @@ static void deliver(struct cluster *cluster, const struct cluster_message *messa
             cluster_deliver_raw(cluster, id, message->sender, message->bytes, message->size);
 }
 
-/* The oldest message that may be sent; false: there is none. */
+/* Delivers the node's oldest message that may be sent now. Returns false if there is none. */
 static bool send_one(struct cluster *cluster, struct cluster_node *node)
 {
     for (size_t i = 0; i < node->queue_count; i++) {
@@ -380,7 +381,7 @@ void cluster_deliver(struct cluster *cluster)
 {
     bool more = true;
 
-    /* A message of each in turn. */
+    /* The nodes take turns, with one message each. */
     while (more) {
         more = false;
         for (uint32_t id = 1; id <= CLUSTER_NODES_MAX; id++)
@@ -477,7 +478,7 @@ void cluster_request(struct cluster *cluster, uint32_t node, uint32_t client, co
     step(cluster, node, &event);
 }
 
-/* The padding of requests is whatever was there. */
+/* Writes a request header, and fills the rest with garbage, since real clients do not clear their padding. */
 static void begin(uint8_t *bytes, uint32_t id, size_t size)
 {
     memset(bytes, 0xA5, size);
@@ -559,7 +560,7 @@ static void send_text(struct cluster *cluster, uint32_t node, uint32_t client, u
     ipc_put_u32(bytes, 8, (uint32_t)size);
     memcpy(bytes + head_size, text, strlen(text));
     cluster_request(cluster, node, client, bytes, size);
-    memset(bytes, 0xEE, size); /* requests do not outlive their step */
+    memset(bytes, 0xEE, size); /* exposes a service that keeps a pointer into the request */
     free(bytes);
 }
 

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A cluster of cpg machines on a bus that delivers in order, for tests of core/services/cpg/cpg.h. It plays
- * the stack, the ring and the clients: what a client is told is kept as text, a line each, so that tests can
- * compare it:
+ * A cluster of CPG services on a bus that delivers in order, for the tests of core/services/cpg/cpg.h. It
+ * stands in for the stack, the ring and the clients. Each message to a client becomes a line of text:
  *
- *   answer 0: 1                          the id and the error
- *   change: 1:10 2:20 left 3:30/3        members; who has left or joined, with reasons
- *   mcast 1:10 hello                     fragments: "piece 1:10 1 4/8 abcd" (type, size of it/whole size,
- *   bytes)
- *   ring 1: 1 2                          the representative and the members
+ *   answer 0: 1                      an answer, with its ID and error code
+ *   change: 1:10 2:20 left 3:30/3    the members as NODE:PID, and who has left or joined for which reason
+ *   mcast 1:10 hello                 a message, with its sender
+ *   piece 1:10 1 4/8 abcd            a fragment, with its type, its size and the size of the whole message
+ *   ring 1: 1 2                      a ring, with its representative and members
  *
  * Events are checked against the layouts of docs/spec/corosync-ipc.md section 4, unused bytes included.
  */
@@ -25,9 +24,9 @@
 #define CLUSTER_CLIENTS_MAX 1024
 
 struct cluster_client {
-    uint64_t conn; /* 0: there is none */
+    uint64_t conn; /* 0 if this client is not connected */
     uint32_t pid;
-    struct q_buf text; /* what it has been told since it was asked last */
+    struct q_buf text; /* the lines received since the last cluster_said() */
 };
 
 struct cluster_message {
@@ -39,38 +38,41 @@ struct cluster_message {
 
 struct cluster_node {
     uint32_t id;
-    struct cpg *cpg; /* NULL: is down */
-    uint32_t ring;   /* of the bus; nodes with the same hear one another */
-    uint32_t seq;    /* of that ring */
+    struct cpg *cpg; /* NULL if the node is down */
+    uint32_t ring;   /* nodes with the same number receive each other's messages */
+    uint32_t seq;    /* the ring's sequence number */
     bool syncing;
-    bool done;                     /* has answered PROCESS */
-    struct cluster_message *queue; /* to be sent */
+    bool done;                     /* the service has finished SERVICE_EV_SYNC_PROCESS */
+    struct cluster_message *queue; /* the messages that wait to be sent */
     size_t queue_count, queue_capacity;
     struct cluster_client clients[CLUSTER_CLIENTS_MAX];
-    struct q_buf notes, tasks; /* text, a line each */
+    struct q_buf notes, tasks; /* the service's log notes and tasks, one per line */
 };
 
 struct cluster {
-    struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* by id; 0 is unused */
+    struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* indexed by node ID; [0] is unused */
     struct outbox out;
     uint64_t now_ms;
     uint64_t next_conn;
     uint32_t next_ring;
-    bool unchecked;         /* cpg_check is not called after each step */
-    enum totem_order order; /* in which messages are said to be; tests that change it make their own */
+    bool unchecked; /* skips the cpg_check() after each step */
+    /* The byte order that deliveries claim to have. A test that changes it must build its own messages. */
+    enum totem_order order;
 };
 
 struct cluster *cluster_new(void);
 void cluster_free(struct cluster *cluster);
 
-/* A node is started, without a ring; it ends, with all its clients. */
+/* Starts a node, which has no ring yet. */
 void cluster_start(struct cluster *cluster, uint32_t node);
+
+/* Stops a node, and drops all its clients. */
 void cluster_stop(struct cluster *cluster, uint32_t node);
 
 /*
- * Rings: members are listed and end with 0. The steps of a change, and all of them. Members that have not
- * been started are played by the test, and always count as new nodes. cluster_init_ring also takes such
- * members with ids above CLUSTER_NODES_MAX.
+ * The first four functions each run one step of a ring change, and cluster_ring() runs a whole change.
+ * `members` is a list of node IDs that ends with 0. The test itself plays members that have not been started,
+ * and they always count as new. cluster_init_ring() also accepts IDs above CLUSTER_NODES_MAX for them.
  */
 void cluster_init_ring(struct cluster *cluster, const uint32_t *members);
 void cluster_process(struct cluster *cluster, const uint32_t *members);
@@ -79,9 +81,9 @@ void cluster_abort(struct cluster *cluster, const uint32_t *members);
 void cluster_ring(struct cluster *cluster, const uint32_t *members);
 #define RING(cluster, ...) cluster_ring(cluster, (const uint32_t[]){__VA_ARGS__, 0})
 
-/* Delivers all that is on its way where no synchronisation runs. */
+/* Delivers all queued messages, except ordinary messages of a node that is still synchronising. */
 void cluster_deliver(struct cluster *cluster);
-/* A message of `sender` to one node, whatever the bus thinks of it. */
+/* Delivers a message from `sender` directly to one node, regardless of rings and queues. */
 void cluster_deliver_raw(struct cluster *cluster, uint32_t node, uint32_t sender, const uint8_t *bytes,
                          size_t size);
 
@@ -103,15 +105,17 @@ void cluster_ask_members(struct cluster *cluster, uint32_t node, uint32_t client
 void cluster_mcast(struct cluster *cluster, uint32_t node, uint32_t client, const char *text);
 void cluster_fragment(struct cluster *cluster, uint32_t node, uint32_t client, uint32_t type, uint32_t whole,
                       const char *text);
-/* Connects, joins and lets it come about; what is said about it is forgotten. */
+/* Connects a client, joins the group, delivers the messages, and then discards what all clients received. */
 void cluster_join(struct cluster *cluster, uint32_t node, uint32_t client, uint32_t pid, const char *group);
 
-/* What it has been told since the last time. Valid until it is told more. */
+/*
+ * Returns the lines that the client has received since the last call. They are valid until it receives more.
+ */
 const char *cluster_said(struct cluster *cluster, uint32_t node, uint32_t client);
 #define SAID(cluster, node, client, text) assert_string_equal(cluster_said(cluster, node, client), text)
 const char *cluster_notes(struct cluster *cluster, uint32_t node);
 const char *cluster_tasks(struct cluster *cluster, uint32_t node);
-/* Of all clients, thrown away. */
+/* Discards the lines that all clients have received. */
 void cluster_hush(struct cluster *cluster);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The ring's settings on udpu with this token timeout, and defaults for the rest. */
+/* Returns the ring's settings on udpu with this token timeout, and defaults for the rest. */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_RING_SETTINGS_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_RING_SETTINGS_H
 

@@ -122,7 +122,7 @@ void request_send_part(struct service_driver *driver, uint64_t conn, size_t size
                                                             .can_send = true}});
 }
 
-/* ---- what came of it ---- */
+/* ---- inspecting the outbox ---- */
 
 const struct outbox_item *out_item(const struct service_driver *driver, enum outbox_type type, size_t n)
 {

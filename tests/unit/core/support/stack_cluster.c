@@ -75,7 +75,7 @@ const char *stack_cluster_config(uint32_t count, const char *totem, const char *
     return text;
 }
 
-/* ---- carrying out -------------------------------------------------------------------------------------- */
+/* ---- carrying out the stack's actions ---- */
 
 static void launch(struct stack_cluster *cluster, uint32_t from, uint32_t to, const uint8_t *bytes,
                    size_t size)
@@ -218,7 +218,7 @@ static struct config_host_loaded *load(const char *config, const struct cmap_sto
     return loaded;
 }
 
-/* The made-up host of config_host.h is node 1; here it may be any. */
+/* Makes node `id` the local node. The fake host of config_host.h would always be node 1. */
 static void be_node(struct config_host_loaded *loaded, uint32_t id)
 {
     for (size_t i = 0; i < loaded->config.node_count; i++)
@@ -277,7 +277,7 @@ void stack_cluster_reload(struct stack_cluster *cluster, uint32_t id, const char
 
 /* ---- time ---------------------------------------------------------------------------------------------- */
 
-/* The next instant at which something is due. */
+/* Returns the time of the next datagram or timer. */
 static uint64_t next_us(const struct stack_cluster *cluster)
 {
     uint64_t at_us = cluster->first != NULL ? cluster->first->at_us : UINT64_MAX;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whole nodes (core/stack) side by side in virtual time, on a network that a test can partition and heal:
- * datagrams arrive in order after 50 us, or never. A test starts nodes, lets time pass, connects clients to
- * them and reads what they received. Embedded by the test; owns the nodes.
+ * Runs whole nodes (core/stack) side by side in virtual time, on a network that a test can partition and
+ * heal: datagrams arrive in order after 50 us, or never. A test starts nodes, lets time pass, connects
+ * clients to them and reads what they received. The test allocates the struct stack_cluster, which owns the
+ * nodes.
  */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_STACK_CLUSTER_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_STACK_CLUSTER_H
@@ -12,7 +13,7 @@
 #define STACK_NODES_MAX 5
 #define STACK_MESSAGES_MAX 4096
 
-/* What a client was sent. */
+/* An answer or event that a node has sent to a client. */
 struct stack_message {
     uint64_t conn;
     bool is_event;
@@ -25,13 +26,13 @@ struct stack_flight;
 
 struct stack_host {
     uint32_t id;
-    struct config_host_loaded *loaded; /* NULL: does not run */
+    struct config_host_loaded *loaded; /* NULL if the node is not running */
     struct stack *stack;
     struct stack_actions actions;
     uint64_t persisted_seq;
-    uint64_t delay_end_us; /* 0: the token is not kept */
+    uint64_t delay_end_us; /* when the delayed token is passed on; 0 if none is delayed */
     bool ready, left, died;
-    uint32_t reloads; /* asked for, not answered yet */
+    uint32_t reloads; /* how often the stack has requested a reload */
     struct stack_message messages[STACK_MESSAGES_MAX];
     size_t message_count;
     char notes[65536];
@@ -41,43 +42,45 @@ struct stack_cluster {
     uint64_t now_us;
     uint64_t last_conn;
     bool blocked[STACK_NODES_MAX + 1][STACK_NODES_MAX + 1];
-    /* NULL, or whether a datagram is lost although its path is not cut */
+    /* An optional filter. It returns true to drop a datagram on a path that is not blocked. */
     bool (*loses)(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size);
-    struct stack_flight *first, *last;            /* datagrams under way */
-    struct stack_host hosts[STACK_NODES_MAX + 1]; /* by id; 0 is not used */
+    struct stack_flight *first, *last;            /* the queue of datagrams in transit */
+    struct stack_host hosts[STACK_NODES_MAX + 1]; /* indexed by node ID; [0] is unused */
 };
 
 void stack_cluster_init(struct stack_cluster *cluster);
 void stack_cluster_fini(struct stack_cluster *cluster);
 
-/* Configuration text of a node: udpu, `count` nodes at 10.4.0.N, and what `quorum` says inside of its
- * section. */
+/*
+ * Returns a corosync.conf for `count` udpu nodes at 10.4.0.N. `totem` and `quorum` are extra lines for those
+ * sections. The text is valid until the next call.
+ */
 const char *stack_cluster_config(uint32_t count, const char *totem, const char *quorum);
 
-/* Starts a node with that configuration; it is not running. */
+/* Starts a node with this configuration. The node must not be running. */
 void stack_cluster_start(struct stack_cluster *cluster, uint32_t id, const char *config);
 void stack_cluster_kill(struct stack_cluster *cluster, uint32_t id);
-/* Everything that is due until then. */
+/* Advances virtual time by `ms`, and handles all datagrams and timers that become due. */
 void stack_cluster_run_ms(struct stack_cluster *cluster, uint64_t ms);
-/* Until the node is ready; fails the test after 20 s. */
+/* Advances time until the node is ready, and fails the test if that takes more than 20 s. */
 void stack_cluster_run_until_ready(struct stack_cluster *cluster, uint32_t id);
-/* Nodes of the mask (bit id - 1) hear only one another, and so do the others. */
+/* Splits the network between the nodes in `mask` (bit 0 is node 1) and the others. A mask of 0 heals it. */
 void stack_cluster_partition(struct stack_cluster *cluster, uint32_t mask);
 
-/* The node's files say this now: read, compared and handed over, as the daemon answers OUTBOX_RELOAD. */
+/* Loads and checks a new configuration, and gives it to the node, as the daemon does for OUTBOX_RELOAD. */
 void stack_cluster_reload(struct stack_cluster *cluster, uint32_t id, const char *config);
 
 void stack_cluster_step(struct stack_cluster *cluster, uint32_t id, struct stack_event *event);
 uint64_t stack_cluster_connect(struct stack_cluster *cluster, uint32_t id, enum service_id service);
 uint64_t stack_cluster_connect_guest(struct stack_cluster *cluster, uint32_t id, enum service_id service);
 void stack_cluster_disconnect(struct stack_cluster *cluster, uint32_t id, uint64_t conn);
-/* Header and body of a request; the answer if it came in the same step, else NULL. */
+/* Sends a request with this ID and body. Returns the answer if it comes in the same step, or else NULL. */
 const struct stack_message *stack_cluster_request(struct stack_cluster *cluster, uint32_t id, uint64_t conn,
                                                   uint32_t request, const void *body, size_t body_size);
-/* The error of that answer; 0: there was none. */
+/* Like stack_cluster_request(), but returns the answer's error code, or 0 if there was no answer. */
 uint32_t stack_cluster_ask(struct stack_cluster *cluster, uint32_t id, uint64_t conn, uint32_t request,
                            const void *body, size_t body_size);
-/* The newest event with this id that a client has got; NULL: none. */
+/* Returns the latest event of type `event` that the client has received, or NULL. */
 const struct stack_message *stack_cluster_event(const struct stack_cluster *cluster, uint32_t id,
                                                 uint64_t conn, uint32_t event);
 size_t stack_cluster_event_count(const struct stack_cluster *cluster, uint32_t id, uint64_t conn,

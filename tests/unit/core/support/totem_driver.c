@@ -228,7 +228,6 @@ void join_node_2(void)
             "000000000000000000");
 }
 
-/* A token of ring 1.9 from node 2. */
 void receive_token(uint32_t token_seq, uint32_t seq, uint32_t aru, uint32_t aru_node)
 {
     uint8_t bytes[TOTEM_TOKEN_SIZE];

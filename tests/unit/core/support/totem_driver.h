@@ -19,15 +19,15 @@ struct sent {
 };
 
 extern struct totem *ring;
-extern uint32_t next_random; /* of the events that follow */
+extern uint32_t next_random; /* the random value that step() passes with each event */
 extern uint64_t now_ms;
-extern char happened
-    [TEXT_SIZE]; /* in the last step but for datagrams: "persist 9; transitional 1.9 [1] -[] +[]; ..." */
-extern char warnings[TEXT_SIZE];   /* for the log, in the last step */
-extern struct sent sent[SENT_MAX]; /* in the last step */
+/* The actions of the last step, except datagrams, as text: "persist 9; transitional 1.9 [1] -[] +[]; ...". */
+extern char happened[TEXT_SIZE];
+extern char warnings[TEXT_SIZE];   /* the warnings that the last step has logged */
+extern struct sent sent[SENT_MAX]; /* the datagrams of the last step */
 extern size_t sent_count;
-extern uint32_t delay_us;            /* asked for in the last step; 0: not */
-extern struct totem_message message; /* decode_sent() */
+extern uint32_t delay_us;            /* the token delay that the last step has requested, or 0 */
+extern struct totem_message message; /* the result of decode_sent() */
 
 extern const char *const node2_join;
 extern const char *const node2_commit;
@@ -47,22 +47,24 @@ enum totem_state state_of_ring(void);
 
 void receive_bytes(const uint8_t *bytes, size_t size);
 void receive(const char *hex);
-/* Of ring 1.9, from node 2. */
+/* Receives a token of ring 1.9 from node 2. */
 void receive_token(uint32_t token_seq, uint32_t seq, uint32_t aru, uint32_t aru_node);
-/* A frame with one item in ring 1.9, from node 2. */
+/* Receives a multicast of ring 1.9 from node 2, whose frame has `text` as its only item. */
 void receive_text(uint32_t seq, const char *text);
 void receive_text_from(uint32_t sender, uint32_t seq, const char *text);
-/* The same datagram, not received; returns its size. */
+/* Encodes the datagram that receive_text_from() would deliver, and returns its size. */
 size_t encode_text(uint8_t bytes[256], uint32_t sender, uint32_t seq, const char *text);
 
-/* Datagram number `index` of the last step; the target field is not looked at: on udpu it is rubbish in
- * captures. */
+/*
+ * Asserts that datagram `index` of the last step went to `target`, and has these bytes. The header's target
+ * field is ignored, because it is garbage in captures from udpu.
+ */
 void assert_sent(size_t index, uint32_t target, const char *hex);
 void decode_sent(size_t index, enum totem_type type);
 
-/* Alone with eight messages behind, as the captured node was when the other one came. */
+/* Starts a ring alone and sends eight messages, as node 1 had done in the capture before node 2 joined. */
 void be_the_captured_node(void);
-/* Up to the first token that the captured node forwards after its ring is complete. */
+/* Replays node 2's captured datagrams, until node 1 forwards its first token in the completed ring. */
 void join_node_2(void);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * Datagrams of the upstream corosync 3.1.7, captured on a veth between two nodes without encryption (udpu,
  * and knet behind its own header), or taken from the examples of docs/spec/totem-wire.md section 13 ("spec").
- * Constant; included by the tests of the codec.
+ * The tests of the codec include this file.
  */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_TOTEM_VECTORS_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_TOTEM_VECTORS_H

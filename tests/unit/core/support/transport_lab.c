@@ -16,7 +16,7 @@
 
 #define DEADLINE_MS 20000
 #define LOOK_MS 1
-#define HEADER_SIZE 17 /* of the ring, and our number */
+#define HEADER_SIZE 17 /* Totem's header, followed by the datagram's number */
 
 struct lab_node lab_nodes[LAB_NODES + 1];
 qb_loop_t *lab_loop;
@@ -33,7 +33,7 @@ void lab_address(uint32_t id, size_t link, struct conf_address *address)
     address->bytes[1] = (uint8_t)(1 + (place >> 14) % 254);
     address->bytes[2] = (uint8_t)(place >> 6);
     address->bytes[3] = (uint8_t)((place & 0x3f) << 2 | (id - 1));
-    /* Links beyond the first are other networks. */
+    /* The second link gets a different network. */
     address->bytes[1] = (uint8_t)(address->bytes[1] ^ (link << 7));
     snprintf(address->text, sizeof(address->text), "%u.%u.%u.%u", address->bytes[0], address->bytes[1],
              address->bytes[2], address->bytes[3]);
@@ -94,7 +94,7 @@ static void open_sinks(struct lab_node *node)
             continue;
         size = ip_address_to_sockaddr(&l->local, l->port, 0, &address);
         node->sinks[link] = socket(address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-        /* An address that is not local needs no sink. */
+        /* bind() fails for an address that is not local, but such an address needs no sink. */
         (void)bind(node->sinks[link], (const struct sockaddr *)(const void *)&address, size);
     }
 }

@@ -6,9 +6,10 @@
 
 #include "tests/unit/core/support/votequorum_cluster.h"
 
-#define WATCHER 1 /* every node's client of the service quorum */
+/* On every node, a client with this connection ID tracks the quorum service. */
+#define WATCHER 1
 
-/* ---- what a node gives out ----------------------------------------------------------------------------- */
+/* ---- recording a node's output ---- */
 
 __attribute__((format(printf, 2, 3))) static void tell(char text[VQ_TEXT_SIZE], const char *format, ...)
 {
@@ -180,7 +181,9 @@ static void deliver(struct vq_cluster *cluster, uint32_t sender, struct vq_queue
     }
 }
 
-/* One message of each node per rotation; false: nobody had one. */
+/*
+ * Simulates one rotation of the token, in which each node sends one message. Returns false if none had any.
+ */
 static bool rotate(struct vq_cluster *cluster)
 {
     bool any = false;
@@ -191,7 +194,10 @@ static bool rotate(struct vq_cluster *cluster)
 
         if (!runs(cluster, id) || node->members == 0 || node->is_stuck)
             continue;
-        /* Left over from a synchronisation that was aborted, or that others have completed. */
+        /*
+         * First send what is left from a synchronisation that was aborted, or that other nodes have
+         * completed.
+         */
         if (!node->synchronising && node->sync_queue.count > 0)
             queue = &node->sync_queue;
         if (queue->count > 0) {
@@ -239,7 +245,7 @@ void vq_cluster_run(struct vq_cluster *cluster)
     int rounds = 0;
 
     while (rotate(cluster) || activate(cluster))
-        assert(++rounds < 10000); /* else they answer one another for ever */
+        assert(++rounds < 10000); /* catches nodes that answer each other for ever */
 }
 
 static void drop_stale(struct vq_queue *queue)
@@ -338,7 +344,7 @@ void vq_cluster_fini(struct vq_cluster *cluster)
     outbox_fini(&cluster->out);
 }
 
-/* The client that shows what votequorum reports: of model 1, so that it sees rings and members. */
+/* Connects the WATCHER client to the quorum service. It uses model 1, so that it sees rings and members. */
 static void watch_reports(struct vq_cluster *cluster, struct vq_node *node)
 {
     static const uint32_t requests[][2] = {{QUORUM_MODEL_GET_TYPE, 1},

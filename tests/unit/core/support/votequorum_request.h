@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Requests as libvotequorum makes them, at the offsets of docs/spec/corosync-ipc.md section 4; padding is
- * rubbish. */
+/* Builds requests as libvotequorum does (docs/spec/corosync-ipc.md section 4), with garbage as padding. */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_VOTEQUORUM_REQUEST_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_VOTEQUORUM_REQUEST_H
 
@@ -14,15 +13,16 @@
 
 struct vq_request {
     enum votequorum_request_type type;
-    uint32_t node_id;     /* GET_INFO (0: this node), SET_VOTES (0: the device) */
-    uint32_t votes;       /* SET_EXPECTED, SET_VOTES */
-    uint32_t flags;       /* TRACK_START: enum votequorum_track */
-    uint64_t context;     /* TRACK_START */
-    const char *name;     /* REGISTER .. MASTER_WINS; RENAME: the old one. Too long: without its end */
-    const char *new_name; /* RENAME */
-    bool value;           /* POLL: casts its vote */
-    uint32_t allow;       /* MASTER_WINS */
-    struct totem_ring_id ring_id; /* POLL */
+    uint32_t node_id; /* for GET_INFO (0 is this node) and SET_VOTES (0 is the device) */
+    uint32_t votes;   /* for SET_EXPECTED and SET_VOTES */
+    uint32_t flags;   /* for TRACK_START: enum votequorum_track */
+    uint64_t context; /* for TRACK_START */
+    /* The device's name, or its old name for RENAME. A name that is too long is sent without a terminator. */
+    const char *name;
+    const char *new_name;         /* for RENAME */
+    bool value;                   /* for POLL: the device casts its vote */
+    uint32_t allow;               /* for MASTER_WINS */
+    struct totem_ring_id ring_id; /* for POLL */
 };
 
 static inline void vq_put_name(uint8_t *bytes, const char *name)
@@ -32,7 +32,7 @@ static inline void vq_put_name(uint8_t *bytes, const char *name)
     memcpy(bytes, name, size < VQ_NAME_SIZE ? size : VQ_NAME_SIZE);
 }
 
-/* The size of the request. */
+/* Encodes the request, and returns its size. */
 static inline size_t vq_request_encode(const struct vq_request *request, uint8_t bytes[VQ_REQUEST_SIZE_MAX])
 {
     static const size_t sizes[] = {24, 24, 24, 32, 16, 272, 272, 528, 296, 280};
