@@ -40,6 +40,7 @@ libshell_a_SOURCES = \
 	common/control/answer.c \
 	common/control/client.c \
 	common/control/json.c \
+	common/control/json_conditions.c \
 	common/control/request.c \
 	common/control/server.c \
 	common/control/tool.c \

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "common/base/printable.h"
-#include "common/log/condition.h"
 #include "common/os/clock.h"
 
 /* The base cost of each answer, so that even an endless series of empty pages uses up the budget. */
@@ -226,21 +225,4 @@ int64_t q_json_read_time_ms(const json_t *object, const char *key)
 int64_t q_json_read_time_s(const json_t *object, const char *key)
 {
     return q_json_read_time_ms(object, key) / 1000;
-}
-
-json_t *q_json_conditions(void)
-{
-    json_t *array = json_array();
-    const struct condition *condition;
-
-    for (size_t i = 0; (condition = condition_at(i)) != NULL; i++) {
-        json_t *object = json_object();
-
-        q_json_set_text(&object, "code", condition_code_name(condition->code));
-        q_json_set_text(&object, "severity", condition->severity);
-        q_json_set(&object, "since", q_json_time(condition->since_ms));
-        q_json_set_text(&object, "text", condition->text);
-        q_json_append(&array, object);
-    }
-    return array;
 }
