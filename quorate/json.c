@@ -148,7 +148,7 @@ static json_t *state_change(int64_t time_ms, enum service_state state)
 /* Returns whether the administrator has accepted that the service may have no place to run. */
 static bool may_be_unplaced(const struct facts *facts, const char *service)
 {
-    return findings_is_silenced_by_name(facts, "service_stopped", service);
+    return findings_is_silenced_by_name(facts, findings_check_name(CHECK_SERVICE_STOPPED), service);
 }
 
 /* Lists the changes of a service's state that cover the last 24 hours. */

@@ -6,6 +6,7 @@
 #ifndef QUORATE_QUORATE_FINDING_H
 #define QUORATE_QUORATE_FINDING_H
 
+#include "quorate/logic/doctor/check_id.h"
 #include "quorate/logic/words/words.h"
 
 /* Advice changes neither the status nor the exit status. */
@@ -49,6 +50,7 @@ struct remedy {
 };
 
 struct finding {
+    enum check_id check;
     char name[64]; /* the check's stable name for programs, such as "no_quorum" */
     struct subject subject;
     enum severity severity;

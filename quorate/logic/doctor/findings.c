@@ -22,6 +22,7 @@ static check_function check_no_reserve, check_silenced_names;
 
 /* All checks. A cause is listed before its effects. */
 static const struct check {
+    enum check_id id;
     const char *name;
     check_function *check; /* NULL means check_boot() with `boot` */
     enum severity severity;
@@ -30,159 +31,180 @@ static const struct check {
     enum cluster_state state; /* the check reports the clusters in this state */
     unsigned needs;           /* enum need (facts.h); by default NEEDS_CORE, but see needs_of() */
     /* If one of these earlier checks has found something, this one would only repeat it, and is skipped. */
-    const char *follows[CAUSES_MAX];
+    enum check_id follows[CAUSES_MAX];
     /* The finding means that a vote is missing. It becomes a problem if this node has no vote to spare. */
     bool costs_vote;
     /* The remedy first suggests `quorate leave` if the number of nodes makes the arbiter harmful. */
     bool ends_with_leave;
 } checks[] = {
-    {"two_node_with_device", check_two_node_with_device, .severity = SEVERITY_PROBLEM},
-    {"corosync", check_core, .severity = SEVERITY_PROBLEM},
-    {"change_unfinished", check_change_unfinished, .severity = SEVERITY_PROBLEM},
-    {"change", check_change, .severity = SEVERITY_WARNING},
-    {"loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
-    {"no_quorum", check_quorum, SEVERITY_PROBLEM, .follows = {"loopback_address"}, .needs = NEEDS_QUORUM},
-    {"service_down", check_service_down, SEVERITY_PROBLEM, .subject = SUBJECT_SERVICE},
-    {"service_pending", check_service_pending, SEVERITY_WARNING, .subject = SUBJECT_SERVICE},
-    {"maintenance", check_maintenance, SEVERITY_WARNING, .needs = NEEDS_PROBE | NEEDS_QUORUM},
-    {"node_unavailable", check_node_unavailable, SEVERITY_WARNING, .subject = SUBJECT_NODE,
-     .follows = {"maintenance"}, .needs = NEEDS_PROBE | NEEDS_QUORUM},
-    {"cannot_fence", check_cannot_fence, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+    {CHECK_TWO_NODE_WITH_DEVICE, "two_node_with_device", check_two_node_with_device,
+     .severity = SEVERITY_PROBLEM},
+    {CHECK_COROSYNC, "corosync", check_core, .severity = SEVERITY_PROBLEM},
+    {CHECK_CHANGE_UNFINISHED, "change_unfinished", check_change_unfinished, .severity = SEVERITY_PROBLEM},
+    {CHECK_CHANGE, "change", check_change, .severity = SEVERITY_WARNING},
+    {CHECK_LOOPBACK_ADDRESS, "loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
+    {CHECK_NO_QUORUM, "no_quorum", check_quorum, SEVERITY_PROBLEM, .follows = {CHECK_LOOPBACK_ADDRESS},
+     .needs = NEEDS_QUORUM},
+    {CHECK_SERVICE_DOWN, "service_down", check_service_down, SEVERITY_PROBLEM, .subject = SUBJECT_SERVICE},
+    {CHECK_SERVICE_PENDING, "service_pending", check_service_pending, SEVERITY_WARNING,
+     .subject = SUBJECT_SERVICE},
+    {CHECK_MAINTENANCE, "maintenance", check_maintenance, SEVERITY_WARNING,
+     .needs = NEEDS_PROBE | NEEDS_QUORUM},
+    {CHECK_NODE_UNAVAILABLE, "node_unavailable", check_node_unavailable, SEVERITY_WARNING,
+     .subject = SUBJECT_NODE, .follows = {CHECK_MAINTENANCE}, .needs = NEEDS_PROBE | NEEDS_QUORUM},
+    {CHECK_CANNOT_FENCE, "cannot_fence", check_cannot_fence, SEVERITY_WARNING, .subject = SUBJECT_NODE,
      .needs = NEEDS_PROBE | NEEDS_QUORUM | NEEDS_FORECAST},
-    {"different_arbiters", check_other_arbiter, SEVERITY_PROBLEM, .subject = SUBJECT_NODE,
-     .needs = NEEDS_CONNECTION},
-    {"second_arbiter", check_second_arbiter, SEVERITY_WARNING, .follows = {"different_arbiters"},
-     .needs = NEEDS_CONNECTION | NEEDS_EXAMINATION},
-    {"arbiter_on_node", check_arbiter_on_node, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true,
-     .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
-    {"arbiter_in_guest", check_arbiter_in_guest, SEVERITY_WARNING,
+    {CHECK_DIFFERENT_ARBITERS, "different_arbiters", check_other_arbiter, SEVERITY_PROBLEM,
+     .subject = SUBJECT_NODE, .needs = NEEDS_CONNECTION},
+    {CHECK_SECOND_ARBITER, "second_arbiter", check_second_arbiter, SEVERITY_WARNING,
+     .follows = {CHECK_DIFFERENT_ARBITERS}, .needs = NEEDS_CONNECTION | NEEDS_EXAMINATION},
+    {CHECK_ARBITER_ON_NODE, "arbiter_on_node", check_arbiter_on_node, SEVERITY_WARNING,
+     .subject = SUBJECT_NODE, .costs_vote = true, .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
+    {CHECK_ARBITER_IN_GUEST, "arbiter_in_guest", check_arbiter_in_guest, SEVERITY_WARNING,
      .needs = NEEDS_PROBE | NEEDS_CONNECTION | NEEDS_EXAMINATION},
-    {"neighbour_disk", check_neighbour_disk, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true,
+    {CHECK_NEIGHBOUR_DISK, "neighbour_disk", check_neighbour_disk, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+     .costs_vote = true, .needs = NEEDS_CONNECTION},
+    {CHECK_UNEQUAL_TOKENS, "unequal_tokens", check_unequal_tokens, SEVERITY_WARNING, .subject = SUBJECT_NODE,
      .needs = NEEDS_CONNECTION},
-    {"unequal_tokens", check_unequal_tokens, SEVERITY_WARNING, .subject = SUBJECT_NODE,
-     .needs = NEEDS_CONNECTION},
-    {"unequal_votes", check_unequal_votes, .severity = SEVERITY_PROBLEM},
-    {"device", check_device, SEVERITY_WARNING,
-     .follows = {"corosync", "two_node_with_device", "change_unfinished"}, .costs_vote = true,
+    {CHECK_UNEQUAL_VOTES, "unequal_votes", check_unequal_votes, .severity = SEVERITY_PROBLEM},
+    {CHECK_DEVICE, "device", check_device, SEVERITY_WARNING,
+     .follows = {CHECK_COROSYNC, CHECK_TWO_NODE_WITH_DEVICE, CHECK_CHANGE_UNFINISHED}, .costs_vote = true,
      .ends_with_leave = true, .needs = NEEDS_DEVICE},
-    {"clock_behind", check_clock_behind, SEVERITY_WARNING, .needs = NEEDS_CERTIFICATE},
-    {"certificate_ended", check_certificate_ended, SEVERITY_WARNING, .costs_vote = true,
-     .needs = NEEDS_CERTIFICATE},
-    {"arbiter", check_arbiter, SEVERITY_WARNING, .follows = {"corosync"}, .costs_vote = true,
-     .ends_with_leave = true, .needs = NEEDS_CONNECTION},
-    {"arbiter_access", check_arbiter_access, SEVERITY_WARNING, .needs = NEEDS_ARBITER | NEEDS_EXAMINATION},
-    {"arbiter_store", check_arbiter_store, SEVERITY_WARNING, .subject = SUBJECT_FILE,
+    {CHECK_CLOCK_BEHIND, "clock_behind", check_clock_behind, SEVERITY_WARNING, .needs = NEEDS_CERTIFICATE},
+    {CHECK_CERTIFICATE_ENDED, "certificate_ended", check_certificate_ended, SEVERITY_WARNING,
+     .costs_vote = true, .needs = NEEDS_CERTIFICATE},
+    {CHECK_ARBITER, "arbiter", check_arbiter, SEVERITY_WARNING, .follows = {CHECK_COROSYNC},
+     .costs_vote = true, .ends_with_leave = true, .needs = NEEDS_CONNECTION},
+    {CHECK_ARBITER_ACCESS, "arbiter_access", check_arbiter_access, SEVERITY_WARNING,
      .needs = NEEDS_ARBITER | NEEDS_EXAMINATION},
-    {"arbiter_daemon", check_arbiter_daemon, SEVERITY_PROBLEM, .needs = NEEDS_ARBITER},
-    {"arbiter_etcd", check_arbiter_etcd, SEVERITY_PROBLEM, .needs = NEEDS_ARBITER},
-    {"clusters_vanished", check_clusters_vanished, SEVERITY_PROBLEM, .subject = SUBJECT_CLUSTER,
-     .state = CLUSTER_VANISHED},
-    {"clusters_without_vote", check_clusters_without_vote, SEVERITY_PROBLEM, .subject = SUBJECT_CLUSTER,
-     .state = CLUSTER_WITHOUT_VOTE},
-    {"may_be_stale", check_stale, SEVERITY_WARNING, .costs_vote = true,
+    {CHECK_ARBITER_STORE, "arbiter_store", check_arbiter_store, SEVERITY_WARNING, .subject = SUBJECT_FILE,
+     .needs = NEEDS_ARBITER | NEEDS_EXAMINATION},
+    {CHECK_ARBITER_DAEMON, "arbiter_daemon", check_arbiter_daemon, SEVERITY_PROBLEM, .needs = NEEDS_ARBITER},
+    {CHECK_ARBITER_ETCD, "arbiter_etcd", check_arbiter_etcd, SEVERITY_PROBLEM, .needs = NEEDS_ARBITER},
+    {CHECK_CLUSTERS_VANISHED, "clusters_vanished", check_clusters_vanished, SEVERITY_PROBLEM,
+     .subject = SUBJECT_CLUSTER, .state = CLUSTER_VANISHED},
+    {CHECK_CLUSTERS_WITHOUT_VOTE, "clusters_without_vote", check_clusters_without_vote, SEVERITY_PROBLEM,
+     .subject = SUBJECT_CLUSTER, .state = CLUSTER_WITHOUT_VOTE},
+    {CHECK_MAY_BE_STALE, "may_be_stale", check_stale, SEVERITY_WARNING, .costs_vote = true,
      .needs = NEEDS_CONNECTION | NEEDS_QUORUM},
-    {"node_missing", check_missing, SEVERITY_WARNING, .subject = SUBJECT_NODE,
-     .follows = {"loopback_address"}, .costs_vote = true},
-    {"removed_node", check_removed, SEVERITY_WARNING, .costs_vote = true,
+    {CHECK_NODE_MISSING, "node_missing", check_missing, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+     .follows = {CHECK_LOOPBACK_ADDRESS}, .costs_vote = true},
+    {CHECK_REMOVED_NODE, "removed_node", check_removed, SEVERITY_WARNING, .costs_vote = true,
      .needs = NEEDS_CONNECTION | NEEDS_QUORUM},
-    {"node_lists_differ", check_node_lists, SEVERITY_WARNING, .follows = {"no_quorum"},
-     .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
-    {"neighbour_device", check_neighbours, SEVERITY_WARNING, .subject = SUBJECT_NODE,
-     .follows = {"device", "arbiter"}, .ends_with_leave = true},
-    {"neighbour_absent", check_neighbour_absent, SEVERITY_WARNING, .subject = SUBJECT_NODE,
-     .follows = {"different_arbiters", "neighbour_device"}, .needs = NEEDS_CONNECTION},
-    {"even_without_device", check_even, SEVERITY_ADVICE, .follows = {"two_node_with_device"},
-     .needs = NEEDS_ALL_NODES},
-    {"no_reserve", check_no_reserve, SEVERITY_PROBLEM, .ends_with_leave = true, .needs = NEEDS_QUORUM},
-    {"stale_wait_inactive", check_stale_rule, SEVERITY_WARNING, .needs = NEEDS_CONNECTION},
-    {"certificate_ends", check_certificate_ends, SEVERITY_WARNING, .needs = NEEDS_CERTIFICATE},
-    {"short_timeout", check_short_timeout, .severity = SEVERITY_WARNING},
-    {"corosync_boot", check_core_boot, .severity = SEVERITY_WARNING},
-    {"device_boot", check_device_boot, SEVERITY_WARNING, .follows = {"corosync"}, .needs = NEEDS_DEVICE},
-    {"arbiter_boot", check_arbiter_boot, SEVERITY_WARNING, .needs = NEEDS_ARBITER},
-    {"node_store", check_node_store, SEVERITY_WARNING, .subject = SUBJECT_FILE,
-     .follows = {"device", "arbiter"}, .ends_with_leave = true, .needs = NEEDS_EXAMINATION},
-    {"arbiter_expiry", check_arbiter_expiry, SEVERITY_WARNING, .needs = NEEDS_EXAMINATION | NEEDS_CONNECTION},
-    {"test_connection", check_test_connection, SEVERITY_WARNING,
-     .follows = {"device", "arbiter", "certificate_ended", "node_store"},
+    {CHECK_NODE_LISTS_DIFFER, "node_lists_differ", check_node_lists, SEVERITY_WARNING,
+     .follows = {CHECK_NO_QUORUM}, .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
+    {CHECK_NEIGHBOUR_DEVICE, "neighbour_device", check_neighbours, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+     .follows = {CHECK_DEVICE, CHECK_ARBITER}, .ends_with_leave = true},
+    {CHECK_NEIGHBOUR_ABSENT, "neighbour_absent", check_neighbour_absent, SEVERITY_WARNING,
+     .subject = SUBJECT_NODE, .follows = {CHECK_DIFFERENT_ARBITERS, CHECK_NEIGHBOUR_DEVICE},
+     .needs = NEEDS_CONNECTION},
+    {CHECK_EVEN_WITHOUT_DEVICE, "even_without_device", check_even, SEVERITY_ADVICE,
+     .follows = {CHECK_TWO_NODE_WITH_DEVICE}, .needs = NEEDS_ALL_NODES},
+    {CHECK_NO_RESERVE, "no_reserve", check_no_reserve, SEVERITY_PROBLEM, .ends_with_leave = true,
+     .needs = NEEDS_QUORUM},
+    {CHECK_STALE_WAIT_INACTIVE, "stale_wait_inactive", check_stale_rule, SEVERITY_WARNING,
+     .needs = NEEDS_CONNECTION},
+    {CHECK_CERTIFICATE_ENDS, "certificate_ends", check_certificate_ends, SEVERITY_WARNING,
+     .needs = NEEDS_CERTIFICATE},
+    {CHECK_SHORT_TIMEOUT, "short_timeout", check_short_timeout, .severity = SEVERITY_WARNING},
+    {CHECK_COROSYNC_BOOT, "corosync_boot", check_core_boot, .severity = SEVERITY_WARNING},
+    {CHECK_DEVICE_BOOT, "device_boot", check_device_boot, SEVERITY_WARNING, .follows = {CHECK_COROSYNC},
+     .needs = NEEDS_DEVICE},
+    {CHECK_ARBITER_BOOT, "arbiter_boot", check_arbiter_boot, SEVERITY_WARNING, .needs = NEEDS_ARBITER},
+    {CHECK_NODE_STORE, "node_store", check_node_store, SEVERITY_WARNING, .subject = SUBJECT_FILE,
+     .follows = {CHECK_DEVICE, CHECK_ARBITER}, .ends_with_leave = true, .needs = NEEDS_EXAMINATION},
+    {CHECK_ARBITER_EXPIRY, "arbiter_expiry", check_arbiter_expiry, SEVERITY_WARNING,
+     .needs = NEEDS_EXAMINATION | NEEDS_CONNECTION},
+    {CHECK_TEST_CONNECTION, "test_connection", check_test_connection, SEVERITY_WARNING,
+     .follows = {CHECK_DEVICE, CHECK_ARBITER, CHECK_CERTIFICATE_ENDED, CHECK_NODE_STORE},
      .needs = NEEDS_CONNECTION | NEEDS_EXAMINATION},
-    {"half_deaf", check_half_deaf, SEVERITY_WARNING, .subject = SUBJECT_NODE},
-    {"link_down", check_link_down, SEVERITY_WARNING, .subject = SUBJECT_NODE},
-    {"link_unstable", check_link_unstable, SEVERITY_WARNING, .subject = SUBJECT_NODE},
-    {"packets_lost", check_loss, .severity = SEVERITY_WARNING},
-    {"latency", check_latency, SEVERITY_WARNING, .needs = NEEDS_ALL_NODES},
-    {"packet_size", check_packet_size, SEVERITY_WARNING, .subject = SUBJECT_NODE},
-    {"sbd_watchdog", check_sbd, SEVERITY_WARNING, .needs = NEEDS_PROBE},
-    {"sbd_fence_wait", check_sbd_fence_wait, SEVERITY_WARNING, .follows = {"sbd_watchdog"},
-     .needs = NEEDS_PROBE},
-    {"ha_watchdog", check_ha_watchdog, SEVERITY_WARNING, .needs = NEEDS_PROBE},
-    {"quorum_ignored", check_quorum_ignored, SEVERITY_WARNING, .needs = NEEDS_PROBE},
-    {"services_unknown", check_services_known, SEVERITY_WARNING,
-     .follows = {"corosync", "service_down", "service_pending"}, .needs = NEEDS_PROBE},
-    {"takeover_unknown", check_forecast, SEVERITY_WARNING,
+    {CHECK_HALF_DEAF, "half_deaf", check_half_deaf, SEVERITY_WARNING, .subject = SUBJECT_NODE},
+    {CHECK_LINK_DOWN, "link_down", check_link_down, SEVERITY_WARNING, .subject = SUBJECT_NODE},
+    {CHECK_LINK_UNSTABLE, "link_unstable", check_link_unstable, SEVERITY_WARNING, .subject = SUBJECT_NODE},
+    {CHECK_PACKETS_LOST, "packets_lost", check_loss, .severity = SEVERITY_WARNING},
+    {CHECK_LATENCY, "latency", check_latency, SEVERITY_WARNING, .needs = NEEDS_ALL_NODES},
+    {CHECK_PACKET_SIZE, "packet_size", check_packet_size, SEVERITY_WARNING, .subject = SUBJECT_NODE},
+    {CHECK_SBD_WATCHDOG, "sbd_watchdog", check_sbd, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {CHECK_SBD_FENCE_WAIT, "sbd_fence_wait", check_sbd_fence_wait, SEVERITY_WARNING,
+     .follows = {CHECK_SBD_WATCHDOG}, .needs = NEEDS_PROBE},
+    {CHECK_HA_WATCHDOG, "ha_watchdog", check_ha_watchdog, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {CHECK_QUORUM_IGNORED, "quorum_ignored", check_quorum_ignored, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {CHECK_SERVICES_UNKNOWN, "services_unknown", check_services_known, SEVERITY_WARNING,
+     .follows = {CHECK_COROSYNC, CHECK_SERVICE_DOWN, CHECK_SERVICE_PENDING}, .needs = NEEDS_PROBE},
+    {CHECK_TAKEOVER_UNKNOWN, "takeover_unknown", check_forecast, SEVERITY_WARNING,
      .needs = NEEDS_PROBE | NEEDS_QUORUM | NEEDS_FORECAST},
-    {"no_fence_device", check_fence_device, SEVERITY_WARNING, .needs = NEEDS_PROBE},
-    {"fence_device_failed", check_fence_device_failed, SEVERITY_WARNING, .subject = SUBJECT_SERVICE},
-    {"no_takeover", check_takeover, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
-     .follows = {"node_missing", "no_fence_device", "maintenance", "node_unavailable"},
+    {CHECK_NO_FENCE_DEVICE, "no_fence_device", check_fence_device, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {CHECK_FENCE_DEVICE_FAILED, "fence_device_failed", check_fence_device_failed, SEVERITY_WARNING,
+     .subject = SUBJECT_SERVICE},
+    {CHECK_NO_TAKEOVER, "no_takeover", check_takeover, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
+     .follows = {CHECK_NODE_MISSING, CHECK_NO_FENCE_DEVICE, CHECK_MAINTENANCE, CHECK_NODE_UNAVAILABLE},
      .needs = NEEDS_FORECAST},
-    {"service_stopped", check_service_stopped, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
-     .follows = {"node_missing", "maintenance", "node_unavailable", "no_takeover"}},
-    {"service_failing", check_service_failing, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
-     .follows = {"service_down", "service_pending"}},
-    {"pacemaker_boot", check_pacemaker_boot, SEVERITY_WARNING, .follows = {"corosync"}, .needs = NEEDS_PROBE},
-    {"proxmox_file", check_proxmox_file, SEVERITY_WARNING, .follows = {"change_unfinished", "change"},
-     .needs = NEEDS_PROBE},
-    {"proxmox_value", check_proxmox_value, SEVERITY_WARNING, .needs = NEEDS_PROBE},
-    {"proxmox_order", check_proxmox_order, SEVERITY_WARNING, .needs = NEEDS_PROBE},
-    {"proxmox_lock", check_proxmox_lock, .severity = SEVERITY_ADVICE},
-    {"clusters_split", check_clusters_split, SEVERITY_WARNING, .subject = SUBJECT_CLUSTER,
-     .state = CLUSTER_SPLIT},
-    {"clusters_partly", check_clusters_partly, SEVERITY_WARNING, .subject = SUBJECT_CLUSTER,
-     .state = CLUSTER_PARTLY},
-    {"arbiter_group", check_arbiter_group, SEVERITY_WARNING, .needs = NEEDS_ARBITER},
-    {"file_not_read", check_file, SEVERITY_WARNING,
-     .follows = {"two_node_with_device", "change_unfinished", "proxmox_file"}},
-    {"files_differ", check_versions, SEVERITY_WARNING, .subject = SUBJECT_NODE, .follows = {"file_not_read"}},
-    {"file_invalid", NULL, SEVERITY_WARNING, .follows = {"two_node_with_device"}, .boot = BOOT_FILE_INVALID},
-    {"key_missing", NULL, SEVERITY_WARNING, .boot = BOOT_KEY_MISSING},
-    {"key_changed", NULL, SEVERITY_WARNING, .boot = BOOT_KEY_CHANGED},
-    {"name_changed", NULL, SEVERITY_WARNING, .follows = {"loopback_address"}, .subject = SUBJECT_HOST,
-     .boot = BOOT_NAME, .needs = NEEDS_ALL_NODES | NEEDS_CONNECTION},
-    {"port_changed", NULL, SEVERITY_WARNING, .follows = {"file_not_read", "link_down"}, .boot = BOOT_PORT},
-    {"disk", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_DIRECTORY},
-    {"heuristic_missing", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_HEURISTIC},
-    {"program_missing", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_PROGRAM},
-    {"unit_masked", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_MASKED},
-    {"options_changed", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_OPTIONS},
-    {"host_name", check_host_name, .severity = SEVERITY_WARNING},
-    {"not_examined", check_examination, .severity = SEVERITY_WARNING},
-    {"pauses", check_pauses, .severity = SEVERITY_WARNING},
-    {"key_file", check_key_file, SEVERITY_WARNING, .subject = SUBJECT_FILE},
-    {"private_keys", check_private_keys, SEVERITY_WARNING, .needs = NEEDS_EXAMINATION},
-    {"notify_sender", check_notify_sender, .severity = SEVERITY_WARNING},
-    {"notify_failing", check_notify_failing, .severity = SEVERITY_WARNING},
-    {"notify_ignored", check_notify_ignored, .severity = SEVERITY_WARNING},
-    {"silenced_unknown", check_silenced_names, .severity = SEVERITY_WARNING},
-    {"reset", check_reset, .severity = SEVERITY_ADVICE},
-    {"unproven", check_unproven, SEVERITY_WARNING, .needs = NEEDS_ALL_NODES},
-    {"quorum_losses", check_quorum_losses, .severity = SEVERITY_ADVICE},
-    {"vote_losses", check_vote_losses, .severity = SEVERITY_ADVICE},
-    {"rollover", check_rollover, .severity = SEVERITY_ADVICE},
-    {"other_certificate", check_other_certificate, .severity = SEVERITY_ADVICE},
-    {"tls_off", check_tls_off, SEVERITY_ADVICE, .follows = {"arbiter", "device"}},
-    {"sbd_disk", check_sbd_disk, SEVERITY_ADVICE, .follows = {"corosync"}},
-    {"stale_wait_advised", check_stale_setting, .severity = SEVERITY_ADVICE},
-    {"no_fencing", check_fencing, .severity = SEVERITY_ADVICE},
-    {"odd_with_ffsplit", check_odd, SEVERITY_ADVICE, .follows = {"no_quorum", "loopback_address"}},
-    {"arbiter_network", check_arbiter_network, .severity = SEVERITY_ADVICE},
-    {"one_link", check_one_link, .severity = SEVERITY_ADVICE},
-    {"shared_interface", check_shared_interface, .severity = SEVERITY_ADVICE},
-    {"not_encrypted", check_encryption, .severity = SEVERITY_ADVICE},
-    {"priority", check_priority, .severity = SEVERITY_ADVICE},
-    {"memory_not_locked", check_memory, .severity = SEVERITY_ADVICE},
-    {"clock_offset", check_clock_offset, .severity = SEVERITY_ADVICE},
-    {"clock", check_clock, SEVERITY_ADVICE, .follows = {"clock_behind"}},
+    {CHECK_SERVICE_STOPPED, "service_stopped", check_service_stopped, SEVERITY_WARNING,
+     .subject = SUBJECT_SERVICE,
+     .follows = {CHECK_NODE_MISSING, CHECK_MAINTENANCE, CHECK_NODE_UNAVAILABLE, CHECK_NO_TAKEOVER}},
+    {CHECK_SERVICE_FAILING, "service_failing", check_service_failing, SEVERITY_WARNING,
+     .subject = SUBJECT_SERVICE, .follows = {CHECK_SERVICE_DOWN, CHECK_SERVICE_PENDING}},
+    {CHECK_PACEMAKER_BOOT, "pacemaker_boot", check_pacemaker_boot, SEVERITY_WARNING,
+     .follows = {CHECK_COROSYNC}, .needs = NEEDS_PROBE},
+    {CHECK_PROXMOX_FILE, "proxmox_file", check_proxmox_file, SEVERITY_WARNING,
+     .follows = {CHECK_CHANGE_UNFINISHED, CHECK_CHANGE}, .needs = NEEDS_PROBE},
+    {CHECK_PROXMOX_VALUE, "proxmox_value", check_proxmox_value, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {CHECK_PROXMOX_ORDER, "proxmox_order", check_proxmox_order, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {CHECK_PROXMOX_LOCK, "proxmox_lock", check_proxmox_lock, .severity = SEVERITY_ADVICE},
+    {CHECK_CLUSTERS_SPLIT, "clusters_split", check_clusters_split, SEVERITY_WARNING,
+     .subject = SUBJECT_CLUSTER, .state = CLUSTER_SPLIT},
+    {CHECK_CLUSTERS_PARTLY, "clusters_partly", check_clusters_partly, SEVERITY_WARNING,
+     .subject = SUBJECT_CLUSTER, .state = CLUSTER_PARTLY},
+    {CHECK_ARBITER_GROUP, "arbiter_group", check_arbiter_group, SEVERITY_WARNING, .needs = NEEDS_ARBITER},
+    {CHECK_FILE_NOT_READ, "file_not_read", check_file, SEVERITY_WARNING,
+     .follows = {CHECK_TWO_NODE_WITH_DEVICE, CHECK_CHANGE_UNFINISHED, CHECK_PROXMOX_FILE}},
+    {CHECK_FILES_DIFFER, "files_differ", check_versions, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+     .follows = {CHECK_FILE_NOT_READ}},
+    {CHECK_FILE_INVALID, "file_invalid", NULL, SEVERITY_WARNING, .follows = {CHECK_TWO_NODE_WITH_DEVICE},
+     .boot = BOOT_FILE_INVALID},
+    {CHECK_KEY_MISSING, "key_missing", NULL, SEVERITY_WARNING, .boot = BOOT_KEY_MISSING},
+    {CHECK_KEY_CHANGED, "key_changed", NULL, SEVERITY_WARNING, .boot = BOOT_KEY_CHANGED},
+    {CHECK_NAME_CHANGED, "name_changed", NULL, SEVERITY_WARNING, .follows = {CHECK_LOOPBACK_ADDRESS},
+     .subject = SUBJECT_HOST, .boot = BOOT_NAME, .needs = NEEDS_ALL_NODES | NEEDS_CONNECTION},
+    {CHECK_PORT_CHANGED, "port_changed", NULL, SEVERITY_WARNING,
+     .follows = {CHECK_FILE_NOT_READ, CHECK_LINK_DOWN}, .boot = BOOT_PORT},
+    {CHECK_DISK, "disk", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_DIRECTORY},
+    {CHECK_HEURISTIC_MISSING, "heuristic_missing", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE,
+     .boot = BOOT_HEURISTIC},
+    {CHECK_PROGRAM_MISSING, "program_missing", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE,
+     .boot = BOOT_PROGRAM},
+    {CHECK_UNIT_MASKED, "unit_masked", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_MASKED},
+    {CHECK_OPTIONS_CHANGED, "options_changed", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE,
+     .boot = BOOT_OPTIONS},
+    {CHECK_HOST_NAME, "host_name", check_host_name, .severity = SEVERITY_WARNING},
+    {CHECK_NOT_EXAMINED, "not_examined", check_examination, .severity = SEVERITY_WARNING},
+    {CHECK_PAUSES, "pauses", check_pauses, .severity = SEVERITY_WARNING},
+    {CHECK_KEY_FILE, "key_file", check_key_file, SEVERITY_WARNING, .subject = SUBJECT_FILE},
+    {CHECK_PRIVATE_KEYS, "private_keys", check_private_keys, SEVERITY_WARNING, .needs = NEEDS_EXAMINATION},
+    {CHECK_NOTIFY_SENDER, "notify_sender", check_notify_sender, .severity = SEVERITY_WARNING},
+    {CHECK_NOTIFY_FAILING, "notify_failing", check_notify_failing, .severity = SEVERITY_WARNING},
+    {CHECK_NOTIFY_IGNORED, "notify_ignored", check_notify_ignored, .severity = SEVERITY_WARNING},
+    {CHECK_SILENCED_UNKNOWN, "silenced_unknown", check_silenced_names, .severity = SEVERITY_WARNING},
+    {CHECK_RESET, "reset", check_reset, .severity = SEVERITY_ADVICE},
+    {CHECK_UNPROVEN, "unproven", check_unproven, SEVERITY_WARNING, .needs = NEEDS_ALL_NODES},
+    {CHECK_QUORUM_LOSSES, "quorum_losses", check_quorum_losses, .severity = SEVERITY_ADVICE},
+    {CHECK_VOTE_LOSSES, "vote_losses", check_vote_losses, .severity = SEVERITY_ADVICE},
+    {CHECK_ROLLOVER, "rollover", check_rollover, .severity = SEVERITY_ADVICE},
+    {CHECK_OTHER_CERTIFICATE, "other_certificate", check_other_certificate, .severity = SEVERITY_ADVICE},
+    {CHECK_TLS_OFF, "tls_off", check_tls_off, SEVERITY_ADVICE, .follows = {CHECK_ARBITER, CHECK_DEVICE}},
+    {CHECK_SBD_DISK, "sbd_disk", check_sbd_disk, SEVERITY_ADVICE, .follows = {CHECK_COROSYNC}},
+    {CHECK_STALE_WAIT_ADVISED, "stale_wait_advised", check_stale_setting, .severity = SEVERITY_ADVICE},
+    {CHECK_NO_FENCING, "no_fencing", check_fencing, .severity = SEVERITY_ADVICE},
+    {CHECK_ODD_WITH_FFSPLIT, "odd_with_ffsplit", check_odd, SEVERITY_ADVICE,
+     .follows = {CHECK_NO_QUORUM, CHECK_LOOPBACK_ADDRESS}},
+    {CHECK_ARBITER_NETWORK, "arbiter_network", check_arbiter_network, .severity = SEVERITY_ADVICE},
+    {CHECK_ONE_LINK, "one_link", check_one_link, .severity = SEVERITY_ADVICE},
+    {CHECK_SHARED_INTERFACE, "shared_interface", check_shared_interface, .severity = SEVERITY_ADVICE},
+    {CHECK_NOT_ENCRYPTED, "not_encrypted", check_encryption, .severity = SEVERITY_ADVICE},
+    {CHECK_PRIORITY, "priority", check_priority, .severity = SEVERITY_ADVICE},
+    {CHECK_MEMORY_NOT_LOCKED, "memory_not_locked", check_memory, .severity = SEVERITY_ADVICE},
+    {CHECK_CLOCK_OFFSET, "clock_offset", check_clock_offset, .severity = SEVERITY_ADVICE},
+    {CHECK_CLOCK, "clock", check_clock, SEVERITY_ADVICE, .follows = {CHECK_CLOCK_BEHIND}},
 };
 
 /* ---- votes to spare ---- */
@@ -233,6 +255,22 @@ static const struct check *find_row(const char *name)
             return &checks[i];
     }
     return NULL;
+}
+
+enum check_id findings_check_id(const char *name)
+{
+    const struct check *row = find_row(name);
+
+    return row != NULL ? row->id : CHECK_NONE;
+}
+
+const char *findings_check_name(enum check_id check)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
+        if (checks[i].id == check)
+            return checks[i].name;
+    }
+    return "";
 }
 
 /* A problem cannot be silenced: a status of "all is well" must never hide it. */
@@ -348,6 +386,12 @@ static bool is_silenced(const struct facts *facts, const struct finding *f)
 
 /* ---- all checks ---- */
 
+const struct finding *findings_of_check(const struct findings *findings, enum check_id check,
+                                        const char *subject)
+{
+    return findings_get(findings, findings_check_name(check), subject);
+}
+
 const struct finding *findings_get(const struct findings *findings, const char *name, const char *subject)
 {
     for (unsigned i = 0; i < findings->count; i++) {
@@ -367,11 +411,11 @@ const struct finding *findings_get(const struct findings *findings, const char *
 static bool is_explained(const struct check *check, const struct subject *subject,
                          const struct findings *findings)
 {
-    for (int k = 0; k < CAUSES_MAX && check->follows[k] != NULL; k++) {
-        const struct finding *cause = findings_get(findings, check->follows[k], NULL);
+    for (int k = 0; k < CAUSES_MAX && check->follows[k] != CHECK_NONE; k++) {
+        const struct finding *cause = findings_of_check(findings, check->follows[k], NULL);
 
         if (cause != NULL && check->subject != SUBJECT_NONE && cause->subject.kind == check->subject)
-            cause = findings_get(findings, check->follows[k], subject->name);
+            cause = findings_of_check(findings, check->follows[k], subject->name);
         if (cause != NULL && (!cause->silenced || cause->severity == SEVERITY_PROBLEM))
             return true;
     }
@@ -386,9 +430,9 @@ static enum severity rank(const struct finding *finding)
 /* Whether "healthy" is ruled out already, or the administrator has accepted a lack of votes. */
 static bool has_weakness(const struct findings *findings)
 {
-    const struct finding *even = findings_get(findings, "even_without_device", NULL);
+    const struct finding *even = findings_of_check(findings, CHECK_EVEN_WITHOUT_DEVICE, NULL);
 
-    return findings->problems > 0 || findings_get(findings, "node_missing", NULL) != NULL ||
+    return findings->problems > 0 || findings_of_check(findings, CHECK_NODE_MISSING, NULL) != NULL ||
            (even != NULL && even->silenced);
 }
 
@@ -412,28 +456,28 @@ static void insert(struct findings *findings, const struct finding *finding)
 static const struct {
     enum daemon_id daemon;
     enum condition_code code;
-    const char *check;
+    enum check_id check;
 } explained[] = {
-    {DAEMON_DEVICE, CONDITION_SERVICES_PROBE, "services_unknown"},
-    {DAEMON_DEVICE, CONDITION_ARBITER_CONNECTION, "arbiter"},
-    {DAEMON_DEVICE, CONDITION_ARBITER_CONNECTION, "certificate_ended"},
-    {DAEMON_DEVICE, CONDITION_CERTIFICATES_UNUSABLE, "node_store"},
-    {DAEMON_DEVICE, CONDITION_CERTIFICATE_STORE, "private_keys"},
-    {DAEMON_DEVICE, CONDITION_COROSYNC_CONNECTION, "corosync"},
-    {DAEMON_DEVICE, CONDITION_HEURISTICS, "heuristic_missing"},
-    {DAEMON_DEVICE, CONDITION_COROSYNC_HUNG, "corosync"},
-    {DAEMON_DEVICE, CONDITION_CONFIG_REJECTED, "unequal_votes"},
-    {DAEMON_DEVICE, CONDITION_UNEQUAL_VOTES, "unequal_votes"},
-    {DAEMON_ARBITER, CONDITION_CERTIFICATES_UNUSABLE, "arbiter_store"},
-    {DAEMON_ARBITER, CONDITION_CERTIFICATES_UNUSABLE, "arbiter_access"},
-    {DAEMON_ARBITER, CONDITION_CERTIFICATE_STORE, "private_keys"},
-    {DAEMON_ARBITER, CONDITION_CERTIFICATE_EXPIRY, "arbiter_expiry"},
-    {DAEMON_ARBITER, CONDITION_CA_EXPIRY, "arbiter_expiry"},
-    {DAEMON_ARBITER, CONDITION_ETCD, "arbiter_etcd"},
-    {DAEMON_ARBITER, CONDITION_GROUP, "arbiter_etcd"},
-    {DAEMON_ARBITER, CONDITION_GROUP, "arbiter_group"},
-    {DAEMON_CORE, CONDITION_LINK_LEFT_OUT, "link_down"},
-    {DAEMON_CORE, CONDITION_CONFIG_REJECTED, "file_not_read"},
+    {DAEMON_DEVICE, CONDITION_SERVICES_PROBE, CHECK_SERVICES_UNKNOWN},
+    {DAEMON_DEVICE, CONDITION_ARBITER_CONNECTION, CHECK_ARBITER},
+    {DAEMON_DEVICE, CONDITION_ARBITER_CONNECTION, CHECK_CERTIFICATE_ENDED},
+    {DAEMON_DEVICE, CONDITION_CERTIFICATES_UNUSABLE, CHECK_NODE_STORE},
+    {DAEMON_DEVICE, CONDITION_CERTIFICATE_STORE, CHECK_PRIVATE_KEYS},
+    {DAEMON_DEVICE, CONDITION_COROSYNC_CONNECTION, CHECK_COROSYNC},
+    {DAEMON_DEVICE, CONDITION_HEURISTICS, CHECK_HEURISTIC_MISSING},
+    {DAEMON_DEVICE, CONDITION_COROSYNC_HUNG, CHECK_COROSYNC},
+    {DAEMON_DEVICE, CONDITION_CONFIG_REJECTED, CHECK_UNEQUAL_VOTES},
+    {DAEMON_DEVICE, CONDITION_UNEQUAL_VOTES, CHECK_UNEQUAL_VOTES},
+    {DAEMON_ARBITER, CONDITION_CERTIFICATES_UNUSABLE, CHECK_ARBITER_STORE},
+    {DAEMON_ARBITER, CONDITION_CERTIFICATES_UNUSABLE, CHECK_ARBITER_ACCESS},
+    {DAEMON_ARBITER, CONDITION_CERTIFICATE_STORE, CHECK_PRIVATE_KEYS},
+    {DAEMON_ARBITER, CONDITION_CERTIFICATE_EXPIRY, CHECK_ARBITER_EXPIRY},
+    {DAEMON_ARBITER, CONDITION_CA_EXPIRY, CHECK_ARBITER_EXPIRY},
+    {DAEMON_ARBITER, CONDITION_ETCD, CHECK_ARBITER_ETCD},
+    {DAEMON_ARBITER, CONDITION_GROUP, CHECK_ARBITER_ETCD},
+    {DAEMON_ARBITER, CONDITION_GROUP, CHECK_ARBITER_GROUP},
+    {DAEMON_CORE, CONDITION_LINK_LEFT_OUT, CHECK_LINK_DOWN},
+    {DAEMON_CORE, CONDITION_CONFIG_REJECTED, CHECK_FILE_NOT_READ},
 };
 
 /* Returns the finding that already reports this condition, or NULL. */
@@ -445,7 +489,7 @@ static struct finding *find_explanation(const char *condition, const struct find
         if (code == NULL || condition_code_parse(code) != explained[k].code)
             continue;
         for (unsigned i = 0; i < findings->count; i++) {
-            if (!findings->list[i].silenced && strcmp(findings->list[i].name, explained[k].check) == 0)
+            if (!findings->list[i].silenced && findings->list[i].check == explained[k].check)
                 return &findings->list[i];
         }
     }
@@ -508,7 +552,8 @@ static bool fails(const struct facts *facts, const struct check *check, uint32_t
 static bool run_check(const struct facts *facts, const struct check *check, enum severity severity,
                       struct findings *findings)
 {
-    struct finding blank = {.severity = severity,
+    struct finding blank = {.check = check->id,
+                            .severity = severity,
                             .subject.kind = check->subject,
                             .costs_vote = check->costs_vote},
                    f;
@@ -634,7 +679,7 @@ static enum absence find_absence(const struct facts *facts, const struct finding
                                  const char *subject)
 {
     const struct check check = find_check(name);
-    struct finding f = {.severity = check.severity};
+    struct finding f = {.check = check.id, .severity = check.severity};
     unsigned needs = needs_of(&check), lacking = facts_lacking(facts);
 
     SAY(f.name, "%s", name);

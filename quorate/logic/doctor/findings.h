@@ -40,7 +40,17 @@ enum severity findings_worst(const struct findings *findings);
 int findings_exit_status(const struct findings *findings);
 
 /* Returns the first finding of this check, silenced or not, or NULL. A `subject` of NULL matches any. */
+const struct finding *findings_of_check(const struct findings *findings, enum check_id check,
+                                        const char *subject);
+
+/* Returns a finding like findings_of_check(), but by the name of its check or condition. */
 const struct finding *findings_get(const struct findings *findings, const char *name, const char *subject);
+
+/* Returns the check with this name, or CHECK_NONE. */
+enum check_id findings_check_id(const char *name);
+
+/* Returns the name of a check, or "" for CHECK_NONE. */
+const char *findings_check_name(enum check_id check);
 
 enum absence {
     ABSENCE_UNKNOWN, /* the check lacks its input, or another finding hides this one */

@@ -15,7 +15,7 @@ static bool waits_for_its_node(const struct facts *facts, const struct service *
     const struct services_report *report = &facts->services;
 
     if ((issue->cause != CAUSE_UNPLACED && issue->cause != CAUSE_STARTING) ||
-        !findings_is_silenced(facts, "no_takeover", issue->name))
+        !findings_is_silenced(facts, findings_check_name(CHECK_NO_TAKEOVER), issue->name))
         return false;
     for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
          node++) {
@@ -43,7 +43,8 @@ static uint32_t accepted_s(const struct facts *facts, const struct service_summa
     for (int i = 0; i < SERVICES_WAITS_MAX; i++) {
         const char *awaited = facts->services.summaries[service->waits[i].summary].name;
 
-        if (service->waits[i].seconds > 0 && findings_is_silenced(facts, "service_pending", awaited))
+        if (service->waits[i].seconds > 0 &&
+            findings_is_silenced(facts, findings_check_name(CHECK_SERVICE_PENDING), awaited))
             sum_s += service->waits[i].seconds;
     }
     return sum_s;
@@ -63,7 +64,7 @@ enum service_state outages_state(const struct facts *facts, const struct service
         return service_state(&facts->services, service, context);
     }
     if (service_has_no_place(&facts->services, service) &&
-        findings_is_silenced_by_name(facts, "service_stopped", service->name))
+        findings_is_silenced_by_name(facts, findings_check_name(CHECK_SERVICE_STOPPED), service->name))
         return SERVICE_DISABLED;
     if (waits_for_its_node(facts, issue))
         return SERVICE_STOPPED;
@@ -128,7 +129,7 @@ static const struct node_facts *find_withdrawn(const struct facts *facts)
         const struct services_node *place = services_node(facts, node);
 
         if (place != NULL && (place->reason == REASON_STANDBY || place->reason == REASON_MAINTENANCE) &&
-            !findings_is_silenced(facts, "node_unavailable", node->name))
+            !findings_is_silenced(facts, findings_check_name(CHECK_NODE_UNAVAILABLE), node->name))
             return node;
     }
     return NULL;
@@ -337,7 +338,8 @@ static void say_overdue(const struct facts *facts, const struct service *issue, 
         SAY(f->what, "%s %s: it has been waiting for %s.", name.text, state, waited.text);
     remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_mon -1rf"));
     if (awaited == SERVICES_NO_INDEX ||
-        findings_is_silenced(facts, "service_pending", report->summaries[awaited].name))
+        findings_is_silenced(facts, findings_check_name(CHECK_SERVICE_PENDING),
+                             report->summaries[awaited].name))
         return;
     remedy_add(f, "If %s always takes this long, run `quorate silence service_pending %s`.",
                words_name(report->summaries[awaited].name).text,

@@ -29,7 +29,7 @@ static enum q_err check_node(const struct core_facts *core, const char *name, co
     if (node == NULL || strcmp(node->name, subject) != 0)
         return q_fail(why, Q_ERR_INVALID,
                       "This cluster has no node named \"%s\". Run quorate to list its nodes.", subject);
-    if (node->id == core->own_id && strcmp(name, "node_missing") == 0)
+    if (node->id == core->own_id && findings_check_id(name) == CHECK_NODE_MISSING)
         return q_fail(why, Q_ERR_INVALID,
                       "%s is this node, which never misses itself. Silence it on the other nodes.", subject);
     return Q_OK;
@@ -65,14 +65,14 @@ static enum q_err check_votes(const struct facts *facts, const char *name, struc
                               struct q_failure *why)
 {
     const struct core_facts *core = &facts->core;
-    bool is_about_vote = strcmp(name, "arbiter") == 0 || strcmp(name, "device") == 0;
+    bool is_about_vote = findings_check_id(name) == CHECK_ARBITER || findings_check_id(name) == CHECK_DEVICE;
     bool elects = facts_conf_without_arbiter_s(&core->running) == WIRE_FOREVER_S;
 
     if (is_about_vote && core->device_votes > 0 && !elects && leaves_no_reserve(core, core->device_votes))
         return q_fail(why, Q_ERR_INVALID,
                       "Without the arbiter's vote, this cluster has none to spare. That is a problem, which "
                       "cannot be silenced.");
-    if (strcmp(name, "node_missing") != 0 || !leaves_no_reserve(core, 1))
+    if (findings_check_id(name) != CHECK_NODE_MISSING || !leaves_no_reserve(core, 1))
         return Q_OK;
     if (!facts_device_is_configured(facts))
         return q_fail(
@@ -98,22 +98,23 @@ enum q_err silences_check(const struct facts *facts, const struct findings *find
         return Q_ERR_INVALID;
     if (names_service && check_service(facts, subject, why) != Q_OK)
         return Q_ERR_INVALID;
-    if (strcmp(name, "service_pending") == 0 && facts->proxmox.is_here)
+    if (findings_check_id(name) == CHECK_SERVICE_PENDING && facts->proxmox.is_here)
         return q_fail(why, Q_ERR_INVALID,
                       "This silence covers only Pacemaker's operations, so it has no effect on Proxmox VE.");
     if (check_votes(facts, name, limit, why) != Q_OK)
         return Q_ERR_INVALID;
-    if (present != NULL && present->severity == SEVERITY_PROBLEM && strcmp(name, "node_missing") != 0)
+    if (present != NULL && present->severity == SEVERITY_PROBLEM &&
+        findings_check_id(name) != CHECK_NODE_MISSING)
         return q_fail(why, Q_ERR_INVALID, "%s is a problem on this host, and a problem cannot be silenced.",
                       name);
-    if (strcmp(name, "clusters_vanished") == 0)
+    if (findings_check_id(name) == CHECK_CLUSTERS_VANISHED)
         SAY(limit->text, "That covers a clean shutdown of all nodes, even one by a UPS. If a node leaves "
                          "without notice, it is still a problem.");
-    if (strcmp(name, "service_pending") == 0)
+    if (findings_check_id(name) == CHECK_SERVICE_PENDING)
         SAY(limit->text,
             "That holds back the alarm during a start or promotion, also for what waits for it, until "
             "the operation fails or times out. Meanwhile the cluster is not called healthy.");
-    if (strcmp(name, "service_stopped") == 0 && subject != NULL)
+    if (findings_check_id(name) == CHECK_SERVICE_STOPPED && subject != NULL)
         SAY(limit->text,
             "No alarm will come if %s has no place to run. If it fails, that is still reported, "
             "and so are the services that it needs, or that need it.",

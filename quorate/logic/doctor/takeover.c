@@ -110,11 +110,12 @@ bool takeover_has_known_cause(const struct facts *facts)
     const struct services_report *report = &facts->services;
 
     for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
-        if (one->cause == CAUSE_BANNED && !findings_is_silenced(facts, "service_failing", one->name))
+        if (one->cause == CAUSE_BANNED &&
+            !findings_is_silenced(facts, findings_check_name(CHECK_SERVICE_FAILING), one->name))
             return true;
         /* The guests of Proxmox VE do not depend on each other. */
         if (one->cause == CAUSE_UNMANAGED && !facts->proxmox.is_here &&
-            !findings_is_silenced(facts, "no_takeover", one->name))
+            !findings_is_silenced(facts, findings_check_name(CHECK_NO_TAKEOVER), one->name))
             return true;
     }
     return false;
@@ -172,7 +173,8 @@ static bool would_hang(const struct facts *facts, const struct service *service)
 
 static bool may_stop(const struct facts *facts, const struct service *service)
 {
-    return findings_is_silenced(facts, "no_takeover", service->name) && !would_hang(facts, service);
+    return findings_is_silenced(facts, findings_check_name(CHECK_NO_TAKEOVER), service->name) &&
+           !would_hang(facts, service);
 }
 
 static bool is_stranded(const struct facts *facts, const struct service *service)

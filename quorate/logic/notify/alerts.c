@@ -44,25 +44,25 @@ static const enum event_kind event_kinds[ALERTS_EVENTS] = {EVENT_QUORUM_LOST, EV
  * exclude each other: a cluster is split, loses the node that is fenced, and is split again when that boots.
  * Only a change of priority is news then, and the beginning and end of a whole cluster's shutdown.
  */
-static const char *family_of(const char *name)
+static const char *family_of(enum check_id check, const char *name)
 {
-    static const char *const families[][2] = {{"clusters_split", "clusters_partly"},
-                                              {"clusters_without_vote", "clusters_partly"},
-                                              {"clusters_vanished", "clusters_partly"},
-                                              {"corosync", "no_quorum"},
-                                              {"device", "arbiter"},
-                                              {"no_reserve", "arbiter"}};
+    static const enum check_id families[][2] = {{CHECK_CLUSTERS_SPLIT, CHECK_CLUSTERS_PARTLY},
+                                                {CHECK_CLUSTERS_WITHOUT_VOTE, CHECK_CLUSTERS_PARTLY},
+                                                {CHECK_CLUSTERS_VANISHED, CHECK_CLUSTERS_PARTLY},
+                                                {CHECK_COROSYNC, CHECK_NO_QUORUM},
+                                                {CHECK_DEVICE, CHECK_ARBITER},
+                                                {CHECK_NO_RESERVE, CHECK_ARBITER}};
 
     for (size_t i = 0; i < ARRAY_COUNT(families); i++) {
-        if (strcmp(families[i][0], name) == 0)
-            return families[i][1];
+        if (families[i][0] == check)
+            return findings_check_name(families[i][1]);
     }
     return name;
 }
 
-static int compare(const struct alert *alert, const char *name, const char *subject)
+static int compare(const struct alert *alert, const char *family, const char *subject)
 {
-    int order = strcmp(family_of(alert->name), family_of(name));
+    int order = strcmp(family_of(alert->check, alert->name), family);
 
     return order != 0 ? order : strcmp(alert->subject, subject);
 }
@@ -70,13 +70,16 @@ static int compare(const struct alert *alert, const char *name, const char *subj
 /* Finds or adds an alert. The pointer is valid until the next call. NULL: no memory. */
 static struct alert *get(struct alerts *alerts, const char *name, const char *subject)
 {
+    enum check_id check = findings_check_id(name);
+    const char *family = family_of(check, name);
     size_t i;
 
-    ARRAY_BISECT(i, alerts->count, compare(&alerts->list[i], name, subject) < 0);
-    if (i < alerts->count && compare(&alerts->list[i], name, subject) == 0)
+    ARRAY_BISECT(i, alerts->count, compare(&alerts->list[i], family, subject) < 0);
+    if (i < alerts->count && compare(&alerts->list[i], family, subject) == 0)
         return &alerts->list[i];
     if (!ARRAY_INSERT(alerts->list, alerts->count, alerts->capacity, i))
         return NULL;
+    alerts->list[i].check = check;
     SAY(alerts->list[i].name, "%s", name);
     SAY(alerts->list[i].subject, "%s", subject);
     return &alerts->list[i];
@@ -85,10 +88,11 @@ static struct alert *get(struct alerts *alerts, const char *name, const char *su
 /* Returns the priority of the latest message about a check without subjects. */
 static enum priority told_of(const struct alerts *alerts, const char *name)
 {
+    const char *family = family_of(findings_check_id(name), name);
     size_t i;
 
-    ARRAY_BISECT(i, alerts->count, compare(&alerts->list[i], name, "") < 0);
-    if (i == alerts->count || compare(&alerts->list[i], name, "") != 0)
+    ARRAY_BISECT(i, alerts->count, compare(&alerts->list[i], family, "") < 0);
+    if (i == alerts->count || compare(&alerts->list[i], family, "") != 0)
         return PRIORITY_NONE;
     return alerts->list[i].told;
 }
@@ -96,7 +100,7 @@ static enum priority told_of(const struct alerts *alerts, const char *name)
 /* Returns whether the latest message said that a cluster was shut down. One that has vanished is urgent. */
 static bool has_told_shutdown(const struct alert *alert)
 {
-    return strcmp(alert->name, "clusters_vanished") == 0 && alert->told != PRIORITY_NONE &&
+    return alert->check == CHECK_CLUSTERS_VANISHED && alert->told != PRIORITY_NONE &&
            alert->told != PRIORITY_URGENT;
 }
 
@@ -138,6 +142,7 @@ void alerts_init(struct alerts *alerts, const char *saved, uint64_t now_ms)
                    &one.penalty, &one.began_ms, one.title, one.subject) < 5 ||
             told > PRIORITY_URGENT)
             continue;
+        one.check = findings_check_id(one.name);
         one.seen = one.told = (enum priority)told;
         one.is_shut_down = has_told_shutdown(&one);
         place = get(alerts, one.name, one.subject);
@@ -183,7 +188,8 @@ static const struct event *untold_event(const struct alerts *alerts, const struc
  */
 static bool is_expected(const struct alerts *alerts, int kind)
 {
-    return told_of(alerts, "no_quorum") >= (kind == QUORUM_LOST ? PRIORITY_LOW : PRIORITY_HIGH);
+    return told_of(alerts, findings_check_name(CHECK_NO_QUORUM)) >=
+           (kind == QUORUM_LOST ? PRIORITY_LOW : PRIORITY_HIGH);
 }
 
 /* Makes up findings for a reset and a brief loss of quorum. These are over, but have stopped services. */
@@ -290,7 +296,7 @@ static void observe(struct alerts *alerts, const struct facts *facts, const stru
 
 bool alert_is_about_cluster(const struct alert *alert)
 {
-    return text_starts_with(alert->name, "clusters_");
+    return findings_scope(alert->name).subject == SUBJECT_CLUSTER;
 }
 
 bool alert_is_flapping(const struct alert *alert)
@@ -370,6 +376,7 @@ static void set_title(struct alert *alert)
 {
     const struct finding *f = alert->finding;
 
+    alert->check = f->check;
     snprintf(alert->name, sizeof(alert->name), "%s", f->name);
     alert->title[0] = '\0';
     if (f->is_planned && alert->is_crash)
@@ -392,7 +399,8 @@ static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
     for (size_t i = 0; i < alerts->count; i++) {
         struct alert *alert = &alerts->list[i];
         bool is_alike =
-            strcmp(family_of(alert->name), family_of(leader.name)) == 0 && alert->seen == leader.seen;
+            strcmp(family_of(alert->check, alert->name), family_of(leader.check, leader.name)) == 0 &&
+            alert->seen == leader.seen;
         int64_t early_ms = is_alike ? FOR_MS : 0;
         bool is_planned = alert->told == PRIORITY_LOW || alert->is_shut_down || has_told_shutdown(alert);
 

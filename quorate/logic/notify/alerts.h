@@ -30,6 +30,8 @@ enum priority {
 };
 
 struct alert {
+    /* The check that `name` names, or CHECK_NONE. */
+    enum check_id check;
     /*
      * The check and the subject. If several checks share the alert, `name` is the check of the latest
      * message.

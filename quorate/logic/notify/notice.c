@@ -73,23 +73,24 @@ static size_t sentence_length(const char *text)
 struct words notice_title(const struct alert *alert, const char *host)
 {
     static const struct {
-        const char *check, *format; /* %s is the subject */
-    } ends[] = {{"arbiter", "The arbiter is back"},
-                {"arbiter_daemon", "The arbiter is back"},
-                {"clusters_partly", "All nodes of %s have the vote again"},
-                {"clusters_split", "Cluster %s is no longer split"},
-                {"clusters_vanished", "Cluster %s is connected again"},
-                {"clusters_without_vote", "Cluster %s has the vote again"},
-                {"corosync", "corosync is back"},
-                {"device", "corosync-qdevice is back"},
-                {"no_quorum", "Quorum is back"},
-                {"node_missing", "%s is back"},
-                {"node_unavailable", "%s can take services again"},
-                {"service_down", "%s runs again"}};
+        enum check_id check;
+        const char *format; /* %s is the subject */
+    } ends[] = {{CHECK_ARBITER, "The arbiter is back"},
+                {CHECK_ARBITER_DAEMON, "The arbiter is back"},
+                {CHECK_CLUSTERS_PARTLY, "All nodes of %s have the vote again"},
+                {CHECK_CLUSTERS_SPLIT, "Cluster %s is no longer split"},
+                {CHECK_CLUSTERS_VANISHED, "Cluster %s is connected again"},
+                {CHECK_CLUSTERS_WITHOUT_VOTE, "Cluster %s has the vote again"},
+                {CHECK_COROSYNC, "corosync is back"},
+                {CHECK_DEVICE, "corosync-qdevice is back"},
+                {CHECK_NO_QUORUM, "Quorum is back"},
+                {CHECK_NODE_MISSING, "%s is back"},
+                {CHECK_NODE_UNAVAILABLE, "%s can take services again"},
+                {CHECK_SERVICE_DOWN, "%s runs again"}};
     struct words title = {0};
     size_t i = 0;
 
-    while (i < ARRAY_COUNT(ends) && strcmp(ends[i].check, alert->name) != 0)
+    while (i < ARRAY_COUNT(ends) && ends[i].check != alert->check)
         i++;
     if (alert->told != PRIORITY_NONE)
         SAY(title.text, "%s", alert->title);

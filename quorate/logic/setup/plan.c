@@ -358,8 +358,8 @@ static void compare_findings(const struct facts *facts, struct plan *plan, struc
 
         /* The outlook has already said what these three would. */
         if (findings_get(&plan->findings_before, finding->name, finding->subject.name) != NULL ||
-            strcmp(finding->name, "no_reserve") == 0 || strcmp(finding->name, "unproven") == 0 ||
-            strcmp(finding->name, "even_without_device") == 0)
+            finding->check == CHECK_NO_RESERVE || finding->check == CHECK_UNPROVEN ||
+            finding->check == CHECK_EVEN_WITHOUT_DEVICE)
             continue;
         text_append(out, "\n");
         findings_put(finding, false, out);
@@ -370,7 +370,7 @@ static void compare_findings(const struct facts *facts, struct plan *plan, struc
 /* Shows that the new vote would be of no use. The change itself does no harm, so it needs no --force. */
 static void show_ignored_quorum(struct plan *plan, struct q_buf *out)
 {
-    const struct finding *finding = findings_get(&plan->findings_after, "quorum_ignored", NULL);
+    const struct finding *finding = findings_of_check(&plan->findings_after, CHECK_QUORUM_IGNORED, NULL);
 
     if (finding == NULL)
         return;

@@ -20,16 +20,16 @@ static void tell(const struct findings *findings, unsigned index, struct headlin
 }
 
 /* Returns whether this check's finding heads the list, where causes come before their effects. */
-static bool is_first(const struct findings *findings, const char *name)
+static bool is_first(const struct findings *findings, enum check_id check)
 {
-    return findings->problems > 0 && strcmp(findings->list[0].name, name) == 0;
+    return findings->problems > 0 && findings->list[0].check == check;
 }
 
 /* Notes that the headline says the same as this check's findings, in other words. */
-static void cover(const struct findings *findings, const char *name, struct headline *headline)
+static void cover(const struct findings *findings, enum check_id check, struct headline *headline)
 {
     for (unsigned i = 0; i < findings->problems && i < HEADLINE_FINDINGS_MAX; i++) {
-        if (strcmp(findings->list[i].name, name) == 0)
+        if (findings->list[i].check == check)
             headline->tells_what[i] = headline->tells_evidence[i] = true;
     }
 }
@@ -49,7 +49,7 @@ static void say_why_no_quorum(const struct facts *facts, const struct findings *
     struct words missing = words_missing(&facts->core);
     char fate[FACTS_WHY_SIZE] = "";
 
-    if (findings->problems > 0 && !is_first(findings, "no_quorum")) {
+    if (findings->problems > 0 && !is_first(findings, CHECK_NO_QUORUM)) {
         tell(findings, 0, headline);
     } else if (device->promised || (device->connected && !device->votes_yes && device->is_ours)) {
         say_vote(facts, headline);
@@ -68,7 +68,7 @@ static void say_why_no_quorum(const struct facts *facts, const struct findings *
     }
     services_without_quorum(facts, fate, sizeof(fate));
     words_continue(headline->cause, sizeof(headline->cause), fate);
-    cover(findings, "no_quorum", headline);
+    cover(findings, CHECK_NO_QUORUM, headline);
 }
 
 static void say_countdown(const struct facts *facts, const char *own_name, struct headline *headline)
@@ -102,12 +102,12 @@ static void say_outage(const struct findings *findings, struct words down, struc
 /* Returns whether the worst news is that nodes have left without a shutdown, and the arbiter saw no split. */
 static bool is_crash(const struct facts *facts, const struct findings *findings)
 {
-    const struct finding *missing = findings_get(findings, "node_missing", NULL);
+    const struct finding *missing = findings_of_check(findings, CHECK_NODE_MISSING, NULL);
 
     if (missing == NULL || missing->silenced || facts_missing_were_shut_down(facts) ||
         vote_saw_split(facts) || facts_vote_is_forced(facts))
         return false;
-    return is_first(findings, "node_missing") || is_first(findings, "service_pending");
+    return is_first(findings, CHECK_NODE_MISSING) || is_first(findings, CHECK_SERVICE_PENDING);
 }
 
 static void say_crash(const struct facts *facts, const struct findings *findings, struct headline *headline)
@@ -119,7 +119,7 @@ static void say_crash(const struct facts *facts, const struct findings *findings
     SAY(headline->text, "%s %s missing", missing.text, missing.count == 1 ? "is" : "are");
     SAY(headline->cause, "%s%s has quorum%s.", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster,
         outages_list(facts, STATES_UNSETTLED).count > 0 ? ", and waits for its services" : "");
-    cover(findings, "node_missing", headline);
+    cover(findings, CHECK_NODE_MISSING, headline);
 }
 
 static void find_for_node(const struct facts *facts, const struct findings *findings,
@@ -142,7 +142,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
         say_why_no_quorum(facts, findings, headline);
     } else if (headline->countdown_s > 0) {
         say_countdown(facts, own != NULL ? own->name : "This node", headline);
-        cover(findings, "node_missing", headline);
+        cover(findings, CHECK_NODE_MISSING, headline);
     } else if (down.count > 0) {
         say_outage(findings, down, headline);
     } else if (is_crash(facts, findings)) {
@@ -154,21 +154,21 @@ static void find_for_node(const struct facts *facts, const struct findings *find
             SAY(headline->text, "has quorum");
         else if (headline->state == HEADLINE_OK)
             SAY(headline->text, "is healthy");
-        else if (is_first(findings, "service_pending"))
+        else if (is_first(findings, CHECK_SERVICE_PENDING))
             SAY(headline->text, "has quorum, and waits for its services");
         else if (facts_vote_is_forced(facts))
             SAY(headline->text, "has quorum only because it was forced");
         else
             SAY(headline->text, "has quorum, but needs attention");
         if (facts_missing_were_shut_down(facts) &&
-            (findings->problems == 0 || is_first(findings, "node_missing"))) {
+            (findings->problems == 0 || is_first(findings, CHECK_NODE_MISSING))) {
             SAY(headline->cause, "%s.", words_shut_down(core).text);
-            cover(findings, "node_missing", headline);
+            cover(findings, CHECK_NODE_MISSING, headline);
         } else if (vote_saw_split(facts)) {
             say_vote(facts, headline);
-        } else if (missing.count > 0 && (findings->problems == 0 || is_first(findings, "node_missing"))) {
+        } else if (missing.count > 0 && (findings->problems == 0 || is_first(findings, CHECK_NODE_MISSING))) {
             SAY(headline->cause, "%s %s missing.", missing.text, missing.count == 1 ? "is" : "are");
-            cover(findings, "node_missing", headline);
+            cover(findings, CHECK_NODE_MISSING, headline);
         }
     }
 }
@@ -187,13 +187,13 @@ static void say_clusters(const struct findings *findings, const struct finding *
     const struct cluster_facts *cluster = first->subject.cluster;
     uint32_t count = 1;
 
-    while (first + count < findings->list + findings->problems &&
-           strcmp(first[count].name, first->name) == 0 && first[count].severity == first->severity)
+    while (first + count < findings->list + findings->problems && first[count].check == first->check &&
+           first[count].severity == first->severity)
         count++;
     served_title(cluster, count, headline->text, sizeof(headline->text));
     headline->state = cluster->state >= CLUSTER_WITHOUT_VOTE ? HEADLINE_DOWN : HEADLINE_DEGRADED;
     if (first == findings->list)
-        cover(findings, first->name, headline);
+        cover(findings, first->check, headline);
     if (count == 1)
         served_explain(cluster, headline->cause, sizeof(headline->cause));
     if (headline->cause[0] != '\0') {
@@ -266,13 +266,13 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
         find_for_node(facts, findings, headline);
     for (unsigned i = 0; i < findings->problems && i < HEADLINE_FINDINGS_MAX; i++) {
         /* A stale node must not be overlooked if the headline has another cause, such as a countdown. */
-        if (headline->cause[0] == '\0' || strcmp(findings->list[i].name, "may_be_stale") == 0)
+        if (headline->cause[0] == '\0' || findings->list[i].check == CHECK_MAY_BE_STALE)
             tell(findings, i, headline);
         /* A condition's evidence is only its age, which does not help with what to do. */
         if (strchr(findings->list[i].name, '.') != NULL)
             headline->tells_evidence[i] = true;
         /* Where the screen shows this finding, it says more exactly why the vote is lacking. */
-        if (strcmp(findings->list[i].name, "arbiter") == 0 &&
+        if (findings->list[i].check == CHECK_ARBITER &&
             (i == 0 || findings->list[i].severity == SEVERITY_PROBLEM))
             headline->tells_vote = true;
     }
