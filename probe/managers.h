@@ -8,6 +8,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "common/control/json.h"
+
 /*
  * The parts of a node's weight. The arbiter adds up the weights in each partition. The values are far apart,
  * so that a smaller one matters only if the larger ones are tied.
@@ -72,8 +74,14 @@ static inline void answer_set(json_t *answer, const char *key, const char *text)
 /* Returns a new issue. `node` may be NULL. */
 static inline json_t *issue_new(const char *name, const char *cause, const char *node, bool promoted)
 {
-    return json_pack("{s:s, s:s, s:s*, s:b}", "name", name, "cause", cause, "node", node, "promoted",
-                     promoted);
+    json_t *issue = json_object();
+
+    q_json_set_text(&issue, "name", name);
+    q_json_set_text(&issue, "cause", cause);
+    if (node != NULL)
+        q_json_set_text(&issue, "node", node);
+    q_json_set_bool(&issue, "promoted", promoted);
+    return issue;
 }
 
 static inline void issue_add(json_t *issues, const char *name, const char *cause, const char *node,

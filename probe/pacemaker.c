@@ -16,6 +16,7 @@
 #include "common/base/array.h"
 #include "common/base/hash.h"
 #include "common/base/text.h"
+#include "common/control/json.h"
 #include "common/os/capture.h"
 #include "common/wire/wire.h"
 
@@ -120,12 +121,15 @@ static void describe_options(xmlDoc *cib, json_t *answer)
     const char *policy = cib_option(options, "no-quorum-policy");
     bool fences_itself = fences && (strcasecmp(policy, "suicide") == 0 || strcasecmp(policy, "fence") == 0);
     int index = 0;
+    json_t *fencing = json_object();
 
     (void)text_parse_choice(policy, policies, &index);
     answer_set(answer, "without_quorum", fences_itself ? "fence" : policies[index]);
-    json_object_set_new(answer, "fencing",
-                        json_pack("{s:b, s:b, s:i, s:b}", "enabled", fences, "device", has_device, "wait_s",
-                                  watchdog_wait_s(options), "new_names", knows_new_names(options)));
+    q_json_set_bool(&fencing, "enabled", fences);
+    q_json_set_bool(&fencing, "device", has_device);
+    q_json_set_integer(&fencing, "wait_s", watchdog_wait_s(options));
+    q_json_set_bool(&fencing, "new_names", knows_new_names(options));
+    json_object_set_new(answer, "fencing", fencing);
     json_object_set_new(answer, "promotable", json_boolean(has_promotable(cib)));
     xmlXPathFreeNodeSet(options);
 }
@@ -273,12 +277,19 @@ static json_t *list_nodes(const struct state *state)
         const xmlNode *node = state->nodes->nodeTab[i];
         struct unavailability why = state_why_unavailable(state, node);
 
-        if (xml_has(node, "type", "member"))
-            json_array_append_new(
-                nodes, json_pack("{s:s, s:I, s:s*, s:s*, s:b, s:b}", "name", xml_attribute(node, "name"),
-                                 "id", strtoll(xml_attribute(node, "id"), NULL, 10), "unavailable", why.text,
-                                 "reason", why.reason, "unclean", xml_has(node, "unclean", "true"),
-                                 "fencing_failed", fencing_has_failed(state, node)));
+        if (xml_has(node, "type", "member")) {
+            json_t *object = json_object();
+
+            q_json_set_text(&object, "name", xml_attribute(node, "name"));
+            q_json_set_integer(&object, "id", strtoll(xml_attribute(node, "id"), NULL, 10));
+            if (why.text != NULL)
+                q_json_set_text(&object, "unavailable", why.text);
+            if (why.reason != NULL)
+                q_json_set_text(&object, "reason", why.reason);
+            q_json_set_bool(&object, "unclean", xml_has(node, "unclean", "true"));
+            q_json_set_bool(&object, "fencing_failed", fencing_has_failed(state, node));
+            json_array_append_new(nodes, object);
+        }
     }
     return nodes;
 }

@@ -298,10 +298,17 @@ static json_t *list_nodes(const struct state *state)
     json_object_foreach(json_object_get(state->members, "nodelist"), name, node)
     {
         struct unavailability why = why_unavailable(state, name);
+        json_t *id = json_object_get(node, "id");
+        json_t *object = json_object();
 
-        json_array_append_new(nodes, json_pack("{s:s, s:O*, s:s*, s:s*}", "name", name, "id",
-                                               json_object_get(node, "id"), "unavailable", why.text, "reason",
-                                               why.reason));
+        q_json_set_text(&object, "name", name);
+        if (id != NULL)
+            q_json_set(&object, "id", json_incref(id));
+        if (why.text != NULL)
+            q_json_set_text(&object, "unavailable", why.text);
+        if (why.reason != NULL)
+            q_json_set_text(&object, "reason", why.reason);
+        json_array_append_new(nodes, object);
     }
     return nodes;
 }

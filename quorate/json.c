@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "common/base/printable.h"
+#include "common/control/json.h"
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/screen.h"
 #include "quorate/logic/words/served.h"
@@ -36,11 +37,16 @@ static json_t *links(const struct node_facts *node)
     for (int i = 0; i < FACTS_LINKS_MAX; i++) {
         const struct link_facts *link = &node->links[i];
 
-        if (link->known)
-            json_array_append_new(array, json_pack("{s:i, s:o, s:b, s:I, s:I}", "number", i, "address",
-                                                   text(link->address), "up", link->up, "latency_us",
-                                                   (json_int_t)link->latency_us, "times_down",
-                                                   (json_int_t)link->down_count));
+        if (link->known) {
+            json_t *object = json_object();
+
+            q_json_set_integer(&object, "number", i);
+            q_json_set(&object, "address", text(link->address));
+            q_json_set_bool(&object, "up", link->up);
+            q_json_set_integer(&object, "latency_us", link->latency_us);
+            q_json_set_integer(&object, "times_down", link->down_count);
+            q_json_append(&array, object);
+        }
     }
     return array;
 }
@@ -57,13 +63,18 @@ static json_t *nodes(const struct core_facts *core)
 
     for (uint32_t i = 0; i < core->node_count; i++) {
         const struct node_facts *node = &core->nodes[i];
+        json_t *object = json_object();
 
-        json_array_append_new(array, json_pack("{s:I, s:o, s:b, s:b, s:b, s:I, s:b, s:o, s:o}", "node_id",
-                                               (json_int_t)node->id, "name", text(node->name), "this_node",
-                                               node->id == core->own_id, "configured", node->is_configured,
-                                               "online", node->is_member, "votes", (json_int_t)node->votes,
-                                               "device", node->has_device, "arbiter_vote",
-                                               arbiter_vote(core, node), "links", links(node)));
+        q_json_set_integer(&object, "node_id", node->id);
+        q_json_set(&object, "name", text(node->name));
+        q_json_set_bool(&object, "this_node", node->id == core->own_id);
+        q_json_set_bool(&object, "configured", node->is_configured);
+        q_json_set_bool(&object, "online", node->is_member);
+        q_json_set_integer(&object, "votes", node->votes);
+        q_json_set_bool(&object, "device", node->has_device);
+        q_json_set(&object, "arbiter_vote", arbiter_vote(core, node));
+        q_json_set(&object, "links", links(node));
+        q_json_append(&array, object);
     }
     return array;
 }
@@ -71,13 +82,20 @@ static json_t *nodes(const struct core_facts *core)
 /* Returns the member "cluster", which is null if corosync does not answer. */
 static json_t *cluster(const struct core_facts *core)
 {
+    json_t *object;
+
     if (core->state != SOURCE_ANSWERS)
         return json_null();
-    return json_pack("{s:o, s:b, s:I, s:I, s:I, s:I, s:I, s:o}", "name",
-                     text(core->running.value[CONF_CLUSTER_NAME]), "quorate", core->quorate, "all_votes",
-                     (json_int_t)facts_all_votes(core), "expected_votes", (json_int_t)core->expected_votes,
-                     "total_votes", (json_int_t)core->total_votes, "quorum", (json_int_t)core->quorum,
-                     "arbiter_votes", (json_int_t)core->device_votes, "nodes", nodes(core));
+    object = json_object();
+    q_json_set(&object, "name", text(core->running.value[CONF_CLUSTER_NAME]));
+    q_json_set_bool(&object, "quorate", core->quorate);
+    q_json_set_integer(&object, "all_votes", facts_all_votes(core));
+    q_json_set_integer(&object, "expected_votes", core->expected_votes);
+    q_json_set_integer(&object, "total_votes", core->total_votes);
+    q_json_set_integer(&object, "quorum", core->quorum);
+    q_json_set_integer(&object, "arbiter_votes", core->device_votes);
+    q_json_set(&object, "nodes", nodes(core));
+    return object;
 }
 
 static json_t *names(const struct core_facts *core, const bool *chosen)
@@ -86,7 +104,7 @@ static json_t *names(const struct core_facts *core, const bool *chosen)
 
     for (uint32_t i = 0; i < core->node_count; i++) {
         if (chosen[i])
-            json_array_append_new(array, text(core->nodes[i].name));
+            q_json_append(&array, text(core->nodes[i].name));
     }
     return array;
 }
@@ -105,17 +123,25 @@ static json_t *arbiter(const struct facts *facts)
     char sentence[FACTS_WHY_SIZE];
     bool holders[FACTS_NODES_MAX];
     const char *algorithm = device->has_rules ? wire_algorithm_name(device->rules.algorithm) : "";
+    json_t *object;
 
     if (device->state != SOURCE_ANSWERS)
         return json_null();
     vote_describe(facts, sentence, sizeof(sentence));
-    return json_pack(
-        "{s:o, s:b, s:b, s:o, s:o, s:b, s:o, s:o, s:o, s:o}", "address", text(device->arbiter), "connected",
-        device->connected, "vote", device->votes_yes, "vote_text", text(sentence), "vote_holders",
-        vote_went_elsewhere(&facts->core, &device->cause, holders) ? names(&facts->core, holders)
-                                                                   : json_null(),
-        "saw_split", vote_saw_split(facts), "vote_lasts_s", vote_lasts(device), "algorithm", text(algorithm),
-        "why", text(device->why), "without_arbiter", text(device->without_arbiter));
+    object = json_object();
+    q_json_set(&object, "address", text(device->arbiter));
+    q_json_set_bool(&object, "connected", device->connected);
+    q_json_set_bool(&object, "vote", device->votes_yes);
+    q_json_set(&object, "vote_text", text(sentence));
+    q_json_set(&object, "vote_holders",
+               vote_went_elsewhere(&facts->core, &device->cause, holders) ? names(&facts->core, holders)
+                                                                          : json_null());
+    q_json_set_bool(&object, "saw_split", vote_saw_split(facts));
+    q_json_set(&object, "vote_lasts_s", vote_lasts(device));
+    q_json_set(&object, "algorithm", text(algorithm));
+    q_json_set(&object, "why", text(device->why));
+    q_json_set(&object, "without_arbiter", text(device->without_arbiter));
+    return object;
 }
 
 static json_t *services_of(const struct facts *facts, const struct node_facts *node)
@@ -124,16 +150,20 @@ static json_t *services_of(const struct facts *facts, const struct node_facts *n
     const struct services_node *place = services_node(facts, node);
     char sentence[FACTS_WHY_SIZE] = "";
     json_t *running = json_array();
+    json_t *object = json_object();
 
     for (uint32_t i = 0; i < report->service_count; i++) {
         if (&report->nodes[report->services[i].node] == place &&
             report->services[i].state == INSTANCE_RUNNING)
-            json_array_append_new(running, text(report->services[i].name));
+            q_json_append(&running, text(report->services[i].name));
     }
     services_describe_node(facts, node, sentence, sizeof(sentence));
-    return json_pack("{s:I, s:o, s:o, s:o, s:o}", "node_id", (json_int_t)node->id, "running", running,
-                     "unavailable", text(place->unavailable), "weight",
-                     q_json_weight(services_weight(facts, node->id)), "text", text(sentence));
+    q_json_set_integer(&object, "node_id", node->id);
+    q_json_set(&object, "running", running);
+    q_json_set(&object, "unavailable", text(place->unavailable));
+    q_json_set(&object, "weight", q_json_weight(services_weight(facts, node->id)));
+    q_json_set(&object, "text", text(sentence));
+    return object;
 }
 
 static json_t *state_change(int64_t time_ms, enum service_state state)
@@ -218,7 +248,7 @@ static json_t *services(const struct facts *facts)
 
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         if (services_node(facts, &facts->core.nodes[i]) != NULL)
-            json_array_append_new(array, services_of(facts, &facts->core.nodes[i]));
+            q_json_append(&array, services_of(facts, &facts->core.nodes[i]));
     }
     services_rule(facts, rule, sizeof(rule));
     if (facts->core.quorate)
@@ -241,6 +271,7 @@ static json_t *prediction(const struct facts *facts, struct failure failure)
     struct outlook outlook;
     const char *node = failure.node != NULL ? failure.node->name : "";
     json_t *side, *after_s;
+    json_t *object = json_object();
 
     outlook_find(facts, failure, &outlook);
     outlook_sentence(facts, &outlook, sentence, sizeof(sentence));
@@ -248,11 +279,16 @@ static json_t *prediction(const struct facts *facts, struct failure failure)
         cut_off[i] = trial_is_hit(core, failure, &core->nodes[i]);
     side = failure.kind == FAILURE_PARTITION ? names(core, cut_off) : json_null();
     after_s = outlook.outcome == OUTCOME_STOPS_LATER ? json_integer(outlook.after_s) : json_null();
-    return json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "failure", kinds[failure.kind], "node",
-                     text(node), "cut_off", side, "outcome", outcome_names[outlook.outcome], "after_s",
-                     after_s, "quorate_nodes",
-                     outlook.doubt == ASSUME_NOTHING ? names(core, outlook.surely) : json_null(), "text",
-                     text(sentence), "command", text(outlook_command(&outlook)));
+    q_json_set_text(&object, "failure", kinds[failure.kind]);
+    q_json_set(&object, "node", text(node));
+    q_json_set(&object, "cut_off", side);
+    q_json_set_text(&object, "outcome", outcome_names[outlook.outcome]);
+    q_json_set(&object, "after_s", after_s);
+    q_json_set(&object, "quorate_nodes",
+               outlook.doubt == ASSUME_NOTHING ? names(core, outlook.surely) : json_null());
+    q_json_set(&object, "text", text(sentence));
+    q_json_set(&object, "command", text(outlook_command(&outlook)));
+    return object;
 }
 
 static json_t *what_if(const struct facts *facts)
@@ -262,17 +298,22 @@ static json_t *what_if(const struct facts *facts)
     json_t *array = json_array();
 
     for (size_t i = 0; i < count; i++)
-        json_array_append_new(array, prediction(facts, failures[i]));
+        q_json_append(&array, prediction(facts, failures[i]));
     return array;
 }
 
 static json_t *headline(const struct headline *found)
 {
     const char *explained = found->explained != NULL ? found->explained->name : "";
+    json_t *object = json_object();
 
-    return json_pack("{s:s, s:o, s:o, s:o, s:o}", "state", headline_state_names[found->state], "text",
-                     text(found->text), "cause", text(found->cause), "explains", text(explained),
-                     "countdown_s", found->countdown_s > 0 ? json_integer(found->countdown_s) : json_null());
+    q_json_set_text(&object, "state", headline_state_names[found->state]);
+    q_json_set(&object, "text", text(found->text));
+    q_json_set(&object, "cause", text(found->cause));
+    q_json_set(&object, "explains", text(explained));
+    q_json_set(&object, "countdown_s",
+               found->countdown_s > 0 ? json_integer(found->countdown_s) : json_null());
+    return object;
 }
 
 static json_t *time_or_null(int64_t time_s)
@@ -287,15 +328,20 @@ static json_t *served_nodes(const struct cluster_facts *cluster)
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         const struct served_node *node = &cluster->nodes[i];
         json_t *partition = node->partition != 0 ? json_integer(node->partition) : json_null();
+        json_t *object = json_object();
 
-        json_array_append_new(
-            array,
-            json_pack("{s:I, s:o, s:o, s:b, s:b, s:o, s:o, s:o, s:b, s:o}", "node_id", (json_int_t)node->id,
-                      "name", text(node->name[0] != '\0' ? node->name : served_name(cluster, node->id).text),
-                      "address", text(node->address), "connected", node->connected, "vote", node->has_vote,
-                      "extended_lease", q_json_lease(node->extended_s), "partition", partition,
-                      "last_contact", time_or_null(node->last_contact), "before_restart",
-                      node->before_restart, "certificate_expires", time_or_null(node->certificate_expires)));
+        q_json_set_integer(&object, "node_id", node->id);
+        q_json_set(&object, "name",
+                   text(node->name[0] != '\0' ? node->name : served_name(cluster, node->id).text));
+        q_json_set(&object, "address", text(node->address));
+        q_json_set_bool(&object, "connected", node->connected);
+        q_json_set_bool(&object, "vote", node->has_vote);
+        q_json_set(&object, "extended_lease", q_json_lease(node->extended_s));
+        q_json_set(&object, "partition", partition);
+        q_json_set(&object, "last_contact", time_or_null(node->last_contact));
+        q_json_set_bool(&object, "before_restart", node->before_restart);
+        q_json_set(&object, "certificate_expires", time_or_null(node->certificate_expires));
+        q_json_append(&array, object);
     }
     return array;
 }
@@ -312,15 +358,19 @@ static json_t *served_clusters(const struct arbiter_facts *arbiter)
         const struct cluster_facts *one = &arbiter->clusters[i];
         const struct served_node *last = one->connected == 0 ? served_last_heard(one) : NULL;
         char reason[FACTS_WHY_SIZE] = "";
+        json_t *object = json_object();
 
         served_explain(one, reason, sizeof(reason));
-        json_array_append_new(
-            array, json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:o, s:o, s:o}", "name", text(one->name),
-                             "state", served_state_names[one->state], "last_seen",
-                             time_or_null(last != NULL ? last->last_contact : 0), "configured_nodes",
-                             (json_int_t)one->node_count, "connected_nodes", (json_int_t)one->connected,
-                             "nodes_with_vote", (json_int_t)one->voting, "decision", text(one->decision),
-                             "reason", text(reason), "nodes", served_nodes(one)));
+        q_json_set(&object, "name", text(one->name));
+        q_json_set_text(&object, "state", served_state_names[one->state]);
+        q_json_set(&object, "last_seen", time_or_null(last != NULL ? last->last_contact : 0));
+        q_json_set_integer(&object, "configured_nodes", one->node_count);
+        q_json_set_integer(&object, "connected_nodes", one->connected);
+        q_json_set_integer(&object, "nodes_with_vote", one->voting);
+        q_json_set(&object, "decision", text(one->decision));
+        q_json_set(&object, "reason", text(reason));
+        q_json_set(&object, "nodes", served_nodes(one));
+        q_json_append(&array, object);
     }
     return array;
 }
@@ -335,7 +385,7 @@ static json_t *remedy_parts(const struct remedy *remedy)
 
         end = strchrnul(start, WORDS_MARK);
         printable_text(start, (size_t)(end - start), plain, sizeof(plain));
-        json_array_append_new(array, json_string(plain));
+        q_json_append(&array, json_string(plain));
         if (*end == '\0')
             return array;
     }
@@ -350,25 +400,37 @@ static json_t *all_findings(const struct findings *findings, const struct headli
     for (unsigned i = 0; i < findings->count; i++) {
         const struct finding *f = &findings->list[i];
         char details[sizeof(f->what) + sizeof(f->evidence)];
+        json_t *object = json_object();
 
         headline_details(top, findings, i, details, sizeof(details));
-        json_array_append_new(array,
-                              json_pack("{s:o, s:s, s:o, s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "id",
-                                        text(finding_id(f).text), "name", f->name, "subject",
-                                        text(f->subject.name), "subject_kind", text(kinds[f->subject.kind]),
-                                        "severity", severity_names[f->severity], "silenced", f->silenced,
-                                        "what", text(f->what), "evidence", text(f->evidence), "details",
-                                        text(details), "remedy", text(f->remedy.text), "remedy_parts",
-                                        remedy_parts(&f->remedy), "action", text(actions[f->remedy.action])));
+        q_json_set(&object, "id", text(finding_id(f).text));
+        q_json_set_text(&object, "name", f->name);
+        q_json_set(&object, "subject", text(f->subject.name));
+        q_json_set(&object, "subject_kind", text(kinds[f->subject.kind]));
+        q_json_set_text(&object, "severity", severity_names[f->severity]);
+        q_json_set_bool(&object, "silenced", f->silenced);
+        q_json_set(&object, "what", text(f->what));
+        q_json_set(&object, "evidence", text(f->evidence));
+        q_json_set(&object, "details", text(details));
+        q_json_set(&object, "remedy", text(f->remedy.text));
+        q_json_set(&object, "remedy_parts", remedy_parts(&f->remedy));
+        q_json_set(&object, "action", text(actions[f->remedy.action]));
+        q_json_append(&array, object);
     }
     return array;
 }
 
 json_t *json_from_event(const struct event *event)
 {
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:b}", "time", q_json_time(event->time_ms), "name",
-                     event_names[event->kind], "node", text(event->node), "text", text(event->text), "cause",
-                     text(event->cause), "planned", event->is_planned);
+    json_t *object = json_object();
+
+    q_json_set(&object, "time", q_json_time(event->time_ms));
+    q_json_set_text(&object, "name", event_names[event->kind]);
+    q_json_set(&object, "node", text(event->node));
+    q_json_set(&object, "text", text(event->text));
+    q_json_set(&object, "cause", text(event->cause));
+    q_json_set_bool(&object, "planned", event->is_planned);
+    return object;
 }
 
 /* Appends the service events from index *next up to the time `before_ms`, and advances *next. */
@@ -448,17 +510,27 @@ json_t *json_from(const struct facts *facts, const struct findings *findings)
 {
     char summary[1024], outlook[OUTLOOK_TEXT_SIZE];
     struct headline top;
+    json_t *object = json_object();
 
     headline_find(facts, findings, &top);
     screen_summary(facts, summary, sizeof(summary));
     outlook_summary(facts, " ", outlook, sizeof(outlook));
-    return json_pack("{s:i, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema",
-                     1, "host", text(facts->host), "version", PACKAGE_VERSION, "time",
-                     q_json_time_s((time_t)facts->now), "headline", headline(&top), "summary", text(summary),
-                     "cluster", cluster(&facts->core), "arbiter", arbiter(facts), "outlook", text(outlook),
-                     "what_if", what_if(facts), "services", services(facts), "served_clusters",
-                     served_clusters(&facts->arbiter), "findings", all_findings(findings, &top), "events",
-                     events(facts), "events_since", events_since(facts));
+    q_json_set_integer(&object, "schema", 1);
+    q_json_set(&object, "host", text(facts->host));
+    q_json_set_text(&object, "version", PACKAGE_VERSION);
+    q_json_set(&object, "time", q_json_time_s((time_t)facts->now));
+    q_json_set(&object, "headline", headline(&top));
+    q_json_set(&object, "summary", text(summary));
+    q_json_set(&object, "cluster", cluster(&facts->core));
+    q_json_set(&object, "arbiter", arbiter(facts));
+    q_json_set(&object, "outlook", text(outlook));
+    q_json_set(&object, "what_if", what_if(facts));
+    q_json_set(&object, "services", services(facts));
+    q_json_set(&object, "served_clusters", served_clusters(&facts->arbiter));
+    q_json_set(&object, "findings", all_findings(findings, &top));
+    q_json_set(&object, "events", events(facts));
+    q_json_set(&object, "events_since", events_since(facts));
+    return object;
 }
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out)
@@ -470,9 +542,12 @@ void json_put(const struct facts *facts, const struct findings *findings, bool c
 void json_put_stop_advice(const struct node_facts *node, const struct stop_advice *advice, struct q_buf *out)
 {
     static const char *const answers[] = {"yes", "no", "unknown"};
+    json_t *object = json_object();
 
-    q_json_write(json_pack("{s:i, s:o, s:s, s:o, s:o}", "schema", 1, "node",
-                           text(node != NULL ? node->name : ""), "answer", answers[advice->answer], "text",
-                           text(advice->text), "command", text(advice->command)),
-                 JSON_INDENT(2), out);
+    q_json_set_integer(&object, "schema", 1);
+    q_json_set(&object, "node", text(node != NULL ? node->name : ""));
+    q_json_set_text(&object, "answer", answers[advice->answer]);
+    q_json_set(&object, "text", text(advice->text));
+    q_json_set(&object, "command", text(advice->command));
+    q_json_write(object, JSON_INDENT(2), out);
 }

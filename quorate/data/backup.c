@@ -195,11 +195,14 @@ static enum q_err take_records(struct backup *backup, enum certs_form form, stru
     enum q_err err;
 
     (void)gethostname(host, sizeof(host) - 1);
+    backup->json = json_object();
+    q_json_set_integer(&backup->json, FORMAT_KEY, FORMAT_VERSION);
+    q_json_set_text(&backup->json, "host", host);
+    q_json_set_integer(&backup->json, "time", time(NULL));
     /* A data directory always uses PEM, so there the form says nothing about what the administrator wants. */
-    backup->json =
-        json_pack("{s:i, s:s, s:I, s:b, s:s, s:o}", FORMAT_KEY, FORMAT_VERSION, "host", host, "time",
-                  (json_int_t)time(NULL), "wants_pem", form == CERTS_PEM && arbiter_data_dir() == NULL,
-                  "options", RESTORE_OPTIONS_VARIABLE "=\"\"\n", "files", files);
+    q_json_set_bool(&backup->json, "wants_pem", form == CERTS_PEM && arbiter_data_dir() == NULL);
+    q_json_set_text(&backup->json, "options", RESTORE_OPTIONS_VARIABLE "=\"\"\n");
+    q_json_set(&backup->json, "files", files);
     if (backup->json == NULL)
         return certs_fail_memory(why);
     err = area_visit(area_get(AREA_OPTIONS)->path, AREA_OPTIONS_FILE, add_options, backup->json, why);

@@ -143,14 +143,15 @@ static enum q_err send_ntfy(const struct target *target, const struct notice *no
 }
 
 /* Names come from other hosts, so an "@everyone" in one must not mention anybody. */
-static json_t *discord_members(const struct notice *notice, const struct letter *letter)
+static void add_discord_members(json_t **json, const struct notice *notice, const struct letter *letter)
 {
     char content[DISCORD_SIZE] = "";
 
     SAY(content, "**%s**\n%s", letter->subject, letter->body);
     printable_disarm(content, strlen(content), true);
-    return json_pack("{s:s, s:{s:[]}, s:i}", "content", content, "allowed_mentions", "parse", "flags",
-                     notice->priority == PRIORITY_LOW ? DISCORD_SILENT : 0);
+    q_json_set_text(json, "content", content);
+    q_json_set(json, "allowed_mentions", json_pack("{s:[]}", "parse"));
+    q_json_set_integer(json, "flags", notice->priority == PRIORITY_LOW ? DISCORD_SILENT : 0);
 }
 
 static enum q_err send_json(const struct target *target, const struct notice *notice,
@@ -158,18 +159,24 @@ static enum q_err send_json(const struct target *target, const struct notice *no
 {
     static const char *const states[] = {"ok", "warning", "warning", "degraded", "down"};
     static const int gotify_priorities[] = {0, 2, 5, 8, 10}; /* Gotify's app makes a sound from 4 on */
-    json_t *json =
-        json_pack("{s:i, s:s, s:o, s:o?, s:s, s:s, s:s, s:s, s:s++}", "schema", 1, "event", notice->event,
-                  "time", q_json_time(notice->time_ms), "host", json_string(notice->host), "state",
-                  states[notice->worst], "urgency", notice_priority_names[notice->priority], "title",
-                  letter->subject, "message", letter->body, "text", letter->subject, "\n", letter->body);
+    json_t *json = json_object();
+    json_t *host = json_string(notice->host); /* NULL if the name is not UTF-8 */
     enum q_err err;
     char *body;
 
+    q_json_set_integer(&json, "schema", 1);
+    q_json_set_text(&json, "event", notice->event);
+    q_json_set(&json, "time", q_json_time(notice->time_ms));
+    q_json_set(&json, "host", host != NULL ? host : json_null());
+    q_json_set_text(&json, "state", states[notice->worst]);
+    q_json_set_text(&json, "urgency", notice_priority_names[notice->priority]);
+    q_json_set_text(&json, "title", letter->subject);
+    q_json_set_text(&json, "message", letter->body);
+    q_json_set(&json, "text", json_sprintf("%s\n%s", letter->subject, letter->body));
     if (target->kind == TARGET_DISCORD)
-        json_object_update_new(json, discord_members(notice, letter));
+        add_discord_members(&json, notice, letter);
     if (target->kind == TARGET_GOTIFY)
-        json_object_set_new(json, "priority", json_integer(gotify_priorities[notice->priority]));
+        q_json_set_integer(&json, "priority", gotify_priorities[notice->priority]);
     body = json_dumps(json, JSON_COMPACT);
     err = post(target, (const char *[]){"Content-Type: application/json", NULL}, body, why);
     free(body);
