@@ -19,6 +19,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/doctor/checks_services.c \
 	quorate/logic/doctor/finding.c \
 	quorate/logic/doctor/findings.c \
+	quorate/logic/doctor/findings_text.c \
 	quorate/logic/doctor/outages.c \
 	quorate/logic/doctor/rescue.c \
 	quorate/logic/doctor/silences.c \

@@ -48,3 +48,8 @@ struct words finding_id(const struct finding *f)
         SAY(id.text, " %s", words_shell(f->subject.name).text);
     return id;
 }
+
+enum severity finding_rank(const struct finding *f)
+{
+    return f->silenced ? SEVERITY_GOOD : f->severity;
+}

@@ -83,4 +83,7 @@ void remedy_act(const struct facts *facts, enum remedy_action action, struct fin
 /* Returns the check and its subject as arguments for quorate silence: "node_missing n2". */
 struct words finding_id(const struct finding *f);
 
+/* Returns the severity by which a finding is sorted and shown: SEVERITY_GOOD if it is silenced. */
+enum severity finding_rank(const struct finding *f);
+
 #endif
