@@ -183,9 +183,29 @@ json_t *q_json_ring(struct wire_ring_id ring)
     return object;
 }
 
+static int append_to_buffer(const char *bytes, size_t size, void *context)
+{
+    struct q_buf *text = context;
+
+    q_buf_append(text, bytes, size);
+    return text->failed ? -1 : 0;
+}
+
+char *q_json_dumps(const json_t *json, size_t flags)
+{
+    struct q_buf text = {0};
+    bool is_whole = json != NULL && json_dump_callback(json, append_to_buffer, &text, flags) == 0;
+
+    q_buf_append_u8(&text, '\0');
+    if (is_whole && !text.failed)
+        return (char *)text.data;
+    q_buf_fini(&text);
+    return NULL;
+}
+
 void q_json_write(json_t *json, size_t flags, struct q_buf *out)
 {
-    char *dump = json != NULL ? json_dumps(json, flags) : NULL;
+    char *dump = q_json_dumps(json, flags);
 
     json_decref(json);
     if (dump == NULL) {

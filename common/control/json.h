@@ -56,6 +56,12 @@ json_t *q_json_nodes(const struct node_set *nodes);
 json_t *q_json_ring(struct wire_ring_id ring);
 json_t *q_json_weight(struct wire_weight weight); /* JSON null if the weight is unknown */
 
+/*
+ * Returns the value as a text that the caller frees, or NULL on failure. Use this instead of json_dumps(): if
+ * an allocation fails while Jansson 2.14 writes a key, that function omits the key and reports success.
+ */
+char *q_json_dumps(const json_t *json, size_t flags);
+
 /* Appends the value and a newline to `out`, and releases the value. A NULL value sets out->failed. */
 void q_json_write(json_t *json, size_t flags, struct q_buf *out);
 

@@ -13,6 +13,7 @@
 
 #include "common/base/array.h"
 #include "common/base/printable.h"
+#include "common/control/json.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/loop_timer.h"
@@ -118,7 +119,7 @@ static bool prepare(struct etcd_client *client, struct etcd_request *request, co
     snprintf(url, sizeof(url), "%s/v3/%s", etcd_client_member(client),
              is_login ? "auth/authenticate" : "kv/txn");
     request->member = client->member;
-    request->body = json_dumps(body, JSON_COMPACT);
+    request->body = q_json_dumps(body, JSON_COMPACT);
     request->easy = curl.easy_init();
     if (!is_login && client->authorization != NULL)
         request->headers = curl.slist_append(NULL, json_string_value(client->authorization));

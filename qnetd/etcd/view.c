@@ -46,7 +46,7 @@ char *group_view_describe(const struct arbiter *arbiter, const struct tls_facts 
     q_json_set(&value, "authority", digest(&ca));
     q_json_set(&value, "revocations", digest(&revocations));
     q_json_set(&value, "settings", digest(&settings));
-    text = json_dumps(value, JSON_COMPACT);
+    text = q_json_dumps(value, JSON_COMPACT);
     json_decref(value);
     return text;
 }

@@ -177,7 +177,7 @@ static enum q_err send_json(const struct target *target, const struct notice *no
         add_discord_members(&json, notice, letter);
     if (target->kind == TARGET_GOTIFY)
         q_json_set_integer(&json, "priority", gotify_priorities[notice->priority]);
-    body = json_dumps(json, JSON_COMPACT);
+    body = q_json_dumps(json, JSON_COMPACT);
     err = post(target, (const char *[]){"Content-Type: application/json", NULL}, body, why);
     free(body);
     json_decref(json);
