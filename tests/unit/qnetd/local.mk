@@ -14,6 +14,7 @@ qnetd_tests = \
 	tests/unit/qnetd/test_init \
 	tests/unit/qnetd/test_lease \
 	tests/unit/qnetd/test_lms \
+	tests/unit/qnetd/test_out_of_memory \
 	tests/unit/qnetd/test_owner \
 	tests/unit/qnetd/test_ranking \
 	tests/unit/qnetd/test_refusals \
@@ -41,6 +42,8 @@ tests_unit_qnetd_test_ffsplit_SOURCES = tests/unit/qnetd/test_ffsplit.c $(SPLIT)
 tests_unit_qnetd_test_identity_SOURCES = tests/unit/qnetd/test_identity.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_init_SOURCES = tests/unit/qnetd/test_init.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_lms_SOURCES = tests/unit/qnetd/test_lms.c $(SPLIT)
+tests_unit_qnetd_test_out_of_memory_SOURCES = tests/unit/qnetd/test_out_of_memory.c $(ARBITER_DRIVER)
+tests_unit_qnetd_test_out_of_memory_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 tests_unit_qnetd_test_owner_SOURCES = tests/unit/qnetd/test_owner.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_ranking_SOURCES = tests/unit/qnetd/test_ranking.c $(SPLIT)
 tests_unit_qnetd_test_report_SOURCES = tests/unit/qnetd/test_report.c $(ARBITER_DRIVER)
