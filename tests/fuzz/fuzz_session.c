@@ -7,7 +7,7 @@
  * After every step, the arbiter's invariants must hold, its actions must be valid, and it must not send an
  * ACK while a connected rival may hold one. Every input runs twice and must produce identical actions.
  *
- * The file is long because each kind of event needs a generator, and all of them share the checker's view of
+ * Long because each kind of event needs a generator, and all of them share the checker's view of
  * the devices.
  */
 #include <assert.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A CA without basicConstraints (common/tls/bare_ca.h). The arbiter, the device and the tools must agree. */
+/*
+ * Tests a CA without basicConstraints (common/tls/bare_ca.h). The arbiter, the device and the tools must
+ * agree.
+ */
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -105,7 +108,10 @@ static enum q_err handshake(enum tls_role role, const struct certs_identity *sho
     return err;
 }
 
-/* Returns whether a peer is accepted that shows `leaf` and `sent`. Fails if the four verifiers disagree. */
+/*
+ * Returns whether a peer that presents `leaf` and the chain `sent` is accepted when `installed` is trusted.
+ * The test fails unless both chain checks and both handshake roles agree.
+ */
 static bool accepts(const struct test_cert *leaf, const struct test_cert *const *sent,
                     const struct test_cert *const *installed)
 {

@@ -20,7 +20,7 @@
 
 #define NOW ((int64_t)time(NULL))
 
-/* A CA, and a key that wants a certificate. */
+/* The fixture: a CA, and a key for which certificates are issued. */
 struct world {
     EVP_PKEY *ca_key;
     X509 *ca;
@@ -103,7 +103,7 @@ TEST(server_certificate_with_extra_names_is_valid_as_server_but_not_as_client)
     assert_int_equal(X509_check_ip_asc(cert, "fd00::1", 0), 1);
     assert_int_equal(X509_get_extended_key_usage(cert), XKU_SSL_SERVER);
     assert_int_equal(chain_check_server(&identity, &why), Q_OK);
-    /* Nobody can use the arbiter's certificate as a client, or a client's as the arbiter. */
+    /* The arbiter's certificate must not be usable as a client certificate. */
     assert_int_equal(chain_check_client(&identity, &why), Q_ERR_INVALID);
     assert_non_null(strstr(why.text, "extendedKeyUsage"));
     sk_X509_free(identity.ca_certs);
@@ -137,7 +137,9 @@ static X509_REQ *new_request(void)
     return request;
 }
 
-/* certificates.md, pain point 1: a request for a CA with the arbiter's name gives neither. */
+/*
+ * A request that asks to be a CA and to have the arbiter's name gets neither (certificates.md, pain point 1).
+ */
 TEST(issuing_ignores_the_subject_and_extensions_of_the_request)
 {
     const struct world *w = *state;
@@ -295,7 +297,7 @@ TEST(client_certificate_is_rejected_as_the_arbiter_certificate)
 
 /* --- Bytes of files ----------------------------------------------------------------------------------- */
 
-/* Decode as certificates; returns how many there are, or -1. */
+/* Decodes the bytes as certificates. Returns how many there are, or -1 on an error. */
 static int count(const void *bytes, size_t size)
 {
     STACK_OF(X509) *list = NULL;
@@ -323,7 +325,7 @@ TEST(certificates_are_decoded_from_der_pem_and_exported_text)
     assert_int_equal(count(q_buf_bytes(&pem), pem.size), 2);
     assert_int_equal(count(q_buf_bytes(&exported), exported.size), 1);
     assert_non_null(memmem(q_buf_bytes(&exported), exported.size, "\n\n-----BEGIN CERTIFICATE-----\r\n", 31));
-    /* Truncated anywhere, it is not a certificate. */
+    /* A truncated certificate is rejected. */
     for (size_t size = 0; size < der.size; size += 37)
         assert_int_equal(count(q_buf_bytes(&der), size), -1);
     assert_int_equal(count(q_buf_bytes(&pem), pem.size - 40), -1);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Certificates: decisions that do not need OpenSSL: names, serial numbers, validity. */
+/* Tests the certificate logic that does not need OpenSSL: names, serial numbers and validity. */
 #include <string.h>
 
 #include "certs/logic/conf_value.h"
@@ -49,7 +49,7 @@ TEST(name_comparison_ignores_ascii_case)
     assert_false(certs_name_same("", "a"));
 }
 
-/* So that everything made before a moment can be revoked together, whoever signed it. */
+/* A revocation covers all certificates issued before some time, so a renewal must not escape it. */
 TEST(renewed_serial_number_keeps_the_original_issue_time)
 {
     const int64_t now_ms = 1800000000000;
@@ -78,7 +78,7 @@ TEST(serial_number_encodes_the_issue_time)
         }
     }
     assert_int_not_equal(certs_serial_new(1, 1), certs_serial_new(1, 2));
-    /* The upstream script's, and NSS's own. */
+    /* The small serial numbers of upstream's script and of NSS count as issued long ago. */
     assert_int_equal(certs_serial_made_ms(103), 0);
     assert_in_range(certs_serial_made_ms(UINT32_MAX), 0, 5000);
 }

@@ -118,7 +118,7 @@ static bool has_begun(const struct world *w)
     return begun;
 }
 
-/* The node's own certificate, as the arbiter issues it now, with everything that it trusts as anchors. */
+/* Issues a certificate for a node, and installs it there with all CAs that the arbiter trusts now. */
 static void enrol(const struct world *w, int number)
 {
     struct certs_order order = {.common_name = "alpha", .node_name = "n1"};
@@ -135,7 +135,7 @@ static void enrol(const struct world *w, int number)
     certs_ca_close(a);
 }
 
-/* ---- as the daemons load them -------------------------------------------------------------------------- */
+/* ---- loading the stores as the daemons do ---- */
 
 static struct tls_credentials *load(const struct certs_place *place, enum tls_role role)
 {
@@ -184,7 +184,7 @@ static enum outcome meet(const struct world *w, int number)
     return outcome;
 }
 
-/* An administrator adds another anchor on a node by hand. */
+/* Makes a node trust the arbiter's present CAs, as an administrator could by hand. */
 static void trust_more(const struct world *w, int number)
 {
     struct certs_ca *a = arbiter_of(w);
@@ -223,10 +223,12 @@ TEST_NSS_AND_PEM(node_that_renews_during_a_ca_rollover_is_never_rejected)
     assert_int_equal(meet(w, RENEWS), ACCEPTED);
 }
 
-/* ---- what the steps leave ------------------------------------------------------------------------------ */
+/* ---- the files after each step ---- */
 
-/* How many CAs there are; a new node gets them in a file, the one by which it must know the arbiter
- * first. */
+/*
+ * Asserts that the store and its CA file have `count` CAs, and that the first has signed the arbiter's
+ * certificate.
+ */
 static void check_ca_certs(const struct world *w, int count)
 {
     const char *name = w->arbiter.form == CERTS_PEM ? CERTS_PEM_CA : CERTS_EXPORTED_CA;
@@ -284,7 +286,6 @@ TEST_NSS_AND_PEM(rollover_steps_are_idempotent)
     X509_free(new);
 }
 
-/* The other form is at the same step. */
 TEST_NSS_AND_PEM(rollover_in_progress_survives_conversion_between_nss_and_pem)
 {
     const struct world *w = *state;
@@ -319,9 +320,9 @@ static void copy_file(const char *dir, const char *from, const char *to)
 }
 
 /*
- * key4.db gets its name before cert9.db, and holds the seals of its trust. This is what a kill leaves, with
- * the former cert9.db: everything trusted before is still trusted, unless it is to go, and the step can be
- * repeated.
+ * A change renames key4.db, which holds the checksums of the trust records, before cert9.db. This test
+ * restores the old cert9.db to simulate a crash in between. Each CA that is meant to stay must still be
+ * trusted, and the step must be repeatable.
  */
 TEST_WITH(nss_database_stays_usable_after_a_crash_between_its_two_renames, set_up_nss, tear_down)
 {
@@ -334,7 +335,7 @@ TEST_WITH(nss_database_stays_usable_after_a_crash_between_its_two_renames, set_u
         good(take_step(w, step, NULL));
         copy_file(w->arbiter_dir, "kept", "cert9.db");
         assert_int_equal(has_begun(w), step == FINISH);
-        /* In the other form a third rename has removed a key that the former certificates need. */
+        /* A handshake is required to work only after the interrupted BEGIN step. */
         if (step == BEGIN)
             assert_int_equal(meet(w, 0), ACCEPTED);
         good(take_step(w, step, NULL));

@@ -111,7 +111,7 @@ static unsigned mode_of(const char *dir, const char *name)
     return result == 0 ? st.st_mode & 07777 : 0;
 }
 
-/* --- The arbiter's ---------------------------------------------------------------------------------- */
+/* ---- the arbiter's store ---- */
 
 TEST_NSS_AND_PEM(creating_the_arbiter_store_again_fails_and_keeps_the_ca)
 {
@@ -158,7 +158,7 @@ TEST_NSS_AND_PEM(new_certificate_is_dated_after_every_revocation)
     a = open_arbiter(w, CERTS_CHANGE);
     assert_int_equal(issue(a, "alpha", key, &cert), Q_OK);
     assert_in_range(made_ms(cert), before_ms, clock_wall_ms());
-    /* The clock was ahead when it was written. */
+    /* This revocation was written while the clock was far ahead. */
     test_write_text(revoked, "quorate-revocations 3\nuntil 4000000000000 * /beta\nend\n");
     assert_int_equal(issue(a, "alpha", key, &later), Q_OK);
     assert_int_equal(made_ms(later), 4000000000001);
@@ -259,7 +259,7 @@ TEST_WITH(lock_timeout_names_the_process_that_holds_the_lock, set_up_pem, tear_d
     fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     assert_int_equal(flock(fd, LOCK_EX), 0);
     certs_directory_lock_timeout_ms = 100;
-    assert_int_equal(prctl(PR_SET_NAME, "a\033[m"), 0); /* the holder chooses its name */
+    assert_int_equal(prctl(PR_SET_NAME, "a\033[m"), 0); /* a process name with a terminal escape */
     assert_int_equal(certs_ca_open(&w->arbiter, CERTS_CHANGE, &a, &why), Q_ERR_BUSY);
     snprintf(holder, sizeof(holder), "a?[m (process %d) has been working on", getpid());
     if (strstr(why.text, holder) == NULL)
@@ -285,9 +285,9 @@ TEST_WITH(opening_a_store_that_only_root_can_reach_does_not_drop_privileges, set
     free(certs);
 }
 
-/* --- The node's -------------------------------------------------------------------------------------- */
+/* ---- the node's store ---- */
 
-/* A certificate of this arbiter for the key. */
+/* Returns a certificate that this arbiter's CA has issued for `key`. */
 static X509 *certificate_for(const struct world *w, const char *name, EVP_PKEY *key)
 {
     struct certs_ca *a = open_arbiter(w, CERTS_CHANGE);
@@ -370,7 +370,8 @@ TEST_NSS_AND_PEM(installing_key_certificate_and_ca_creates_the_node_store)
     const struct world *w = *state;
     struct test_cert root = test_cert_ca("Other CA");
     struct test_cert own = test_cert_leaf("alpha", &root);
-    X509 *cert = X509_dup(own.cert), *ca = X509_dup(root.cert); /* as they come from files */
+    /* Copies, as if they had been read from files. */
+    X509 *cert = X509_dup(own.cert), *ca = X509_dup(root.cert);
     struct certs_identity identity = {.cert = cert, .key = own.key, .ca_certs = sk_X509_new_null()};
     struct certs_identity loaded;
 
@@ -392,7 +393,7 @@ TEST_NSS_AND_PEM(installing_key_certificate_and_ca_creates_the_node_store)
 
 /* --- Repair -------------------------------------------------------------------------------------------- */
 
-/* certificates.md, pain point 3: what the upstream script leaves behind when it fails half way. */
+/* Upstream's script leaves such a database if it fails halfway (certificates.md, pain point 3). */
 TEST_WITH(create_completes_an_existing_database_that_has_no_ca, set_up_nss, tear_down)
 {
     const struct world *w = *state;

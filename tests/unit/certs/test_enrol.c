@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Enrolment: codes as people type them, and the arbiter's answers to nodes and to unauthenticated clients,
- * over a connection. */
+/* Tests enrolment: codes as people type them, and the arbiter's answers over a real connection. */
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -76,7 +75,7 @@ TEST_WITH(typo_in_a_code_is_detected_locally, NULL, NULL)
         wrong[i + 1] = code[i];
         unnoticed += code_read(wrong, out, &why) == Q_OK;
     }
-    assert_true(unnoticed <= 2); /* one pair of characters in 496 */
+    assert_true(unnoticed <= 2); /* the checksum misses 1 in 496 swapped pairs */
     assert_int_equal(code_read("", out, &why), Q_ERR_INVALID);
     assert_int_equal(code_read("U", out, &why), Q_ERR_INVALID);
     code[CODE_SIZE - 2] = '\0';
@@ -126,7 +125,7 @@ static int tear_down(void **state)
 
 FIXTURE(set_up, tear_down);
 
-/* One connection, served by a process as the arbiter starts it. */
+/* Makes one enrolment request over TCP, to a child process that serves it as the arbiter's helper would. */
 static enum q_err ask(const struct world *w, const struct exchange_side *side, EVP_PKEY *key,
                       const char *cluster, struct ask_answer *answer)
 {
@@ -214,7 +213,7 @@ TEST(invitation_code_yields_only_one_certificate)
     assert_string_equal(names->node, "n1");
     assert_int_equal(names->cluster.bytes[0], 1);
     tls_peer_names_free(names);
-    /* A node that was killed, or lost its connection. */
+    /* A node that retries with the same key, as after a crash, gets the same certificate again. */
     good(join(w, code, w->key, "alpha", &again));
     assert_true(certs_same(sk_X509_value(answer.certificates, 0), sk_X509_value(again.certificates, 0)));
     ask_answer_fini(&again);
@@ -269,7 +268,7 @@ TEST(code_issued_before_a_revocation_is_rejected)
                    "is revoked: join again, with a new code");
     assert_refused(join(w, older, w->other_key, "alpha", &answer), &answer,
                    "is revoked: join again, with a new code");
-    /* Nor does that use up a code. */
+    /* The refused attempt has not used up the code. */
     assert_int_equal(unlink(revoked), 0);
     good(join(w, older, w->key, "alpha", &answer));
     assert_int_equal(answer.outcome, ASK_GRANTED);
@@ -277,7 +276,7 @@ TEST(code_issued_before_a_revocation_is_rejected)
     free(revoked);
 }
 
-/* quorate doctor continues if clocks differ, but not with an arbiter whose CA merely has the same name. */
+/* `quorate doctor` ignores validity dates in case the clocks differ, but must still check the signature. */
 TEST(ignoring_expiry_does_not_accept_another_ca_of_the_same_name)
 {
     const struct world *w = *state;
@@ -303,7 +302,7 @@ TEST(ignoring_expiry_does_not_accept_another_ca_of_the_same_name)
 
 /* ---- renewal ------------------------------------------------------------------------------------------- */
 
-/* A certificate from the upstream flow: the whole cluster's. */
+/* Issues a certificate for a whole cluster, without a node name, as upstream's tools do. */
 static struct certs_identity member(const struct world *w, int64_t lifetime_s)
 {
     const struct certs_order order = {.common_name = "gamma", .public_key = w->key, .lifetime_s = lifetime_s};
@@ -313,7 +312,7 @@ static struct certs_identity member(const struct world *w, int64_t lifetime_s)
     return own;
 }
 
-/* Even if no node was ever invited: each test has its own arbiter. */
+/* This also shows that renewal works on an arbiter that has never invited a node. */
 TEST(renewed_certificate_has_the_same_lifetime_as_the_old_one)
 {
     const struct world *w = *state;
@@ -330,7 +329,9 @@ TEST(renewed_certificate_has_the_same_lifetime_as_the_old_one)
     assert_int_equal(days, 0);
     assert_in_range(seconds, 0, 60);
     ask_answer_fini(&answer);
-    /* A question changes nothing. */
+    /*
+     * A connection without a certificate request only checks the certificate, and returns the arbiter's time.
+     */
     good(ask(w, &side, NULL, "", &answer));
     assert_int_equal(answer.outcome, ASK_GRANTED);
     assert_in_range(answer.arbiter_ms, answer.before_ms, answer.after_ms);
@@ -371,8 +372,8 @@ TEST(repeated_renewals_keep_only_the_latest_certificate_on_disk)
 }
 
 /*
- * A revoked node can still renew at an arbiter of the group that does not have the new list yet. Nor may a
- * clock that is ahead take a certificate out of a revocation's reach; the list stands in for such a clock.
+ * A renewal must not escape a revocation. A revoked node could renew at an arbiter of the group that lacks
+ * the new list, or whose clock is ahead. Here, a revocation with a future date simulates such a clock.
  */
 TEST(renewed_certificate_keeps_the_original_issue_time)
 {
@@ -397,7 +398,6 @@ TEST(renewed_certificate_keeps_the_original_issue_time)
     free(revoked);
 }
 
-/* Whatever numbers the CA has used before: NSS makes some of 32 bits. */
 TEST(renewed_certificate_can_be_revoked)
 {
     const struct world *w = *state;
@@ -430,7 +430,7 @@ TEST(renewal_with_a_certificate_from_another_ca_is_rejected)
     struct ask_answer answer;
 
     assert_refused(ask(w, &side, w->key, "gamma", &answer), &answer, "field issuer");
-    /* Nor does a node continue with an arbiter of another CA. */
+    /* The node, for its part, rejects an arbiter whose CA it does not trust. */
     trusting.ca_certs = sk_X509_new_null();
     sk_X509_push(trusting.ca_certs, ca.cert);
     assert_int_equal(ask(w, &(struct exchange_side){.own = &trusting}, w->key, "gamma", &answer),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whether a node that enrols is the one that was invited, and is in the cluster that has the name. */
+/* Tests whether a node that enrols is the one that was invited, and is in the cluster that has the name. */
 #include <string.h>
 
 #include "certs/logic/enrollee.h"
@@ -39,7 +39,9 @@ TEST(invited_name_must_match_the_enrolling_node_unambiguously)
 
 enum { CONNECTED = 1, SERVED = 2, VOUCHED = 4, ANOTHER = 8, UPSTREAM = 16, KEYLESS = 32, TOGETHER = 64 };
 
-/* The arbiter knows n1 at the address "one", whose ring has the addresses a and b, and the key k. */
+/*
+ * Checks an enrolment at an arbiter that knows n1 from address "one", with ring addresses a and b and key k.
+ */
 static enum enrollee_verdict judge(const char *node, const char *from, const char *addresses, const char *key,
                                    int flags)
 {
@@ -83,7 +85,7 @@ TEST(node_of_a_second_cluster_with_the_same_name_is_rejected)
     assert_int_equal(judge("n1", "new", "a/b/", "", KEYLESS), ENROLLEE_NAME_TAKEN);
     assert_int_equal(judge("m1", "new", "", "", 0), ENROLLEE_NAME_TAKEN);
     assert_int_equal(judge("n1", "new", "x/y/", "k", UPSTREAM | ANOTHER), ENROLLEE_NAME_TAKEN);
-    /* Both are behind one router. */
+    /* The second cluster connects from the same address, as if both were behind one router. */
     assert_int_equal(judge("n1", "one", "x/y/", "other", 0), ENROLLEE_NAME_TAKEN);
     assert_int_equal(judge("n1", "one", "a/b/", "other", CONNECTED), ENROLLEE_NAME_TAKEN);
     assert_int_equal(judge("n1", "one", "x/y/", "k", UPSTREAM | CONNECTED), ENROLLEE_NAME_TAKEN);

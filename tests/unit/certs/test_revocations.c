@@ -9,7 +9,7 @@
 #include "common/base/array.h"
 #include "tests/unit/support/unit.h"
 
-/* `identity` 0: of any. */
+/* Adds a revocation. An `identity` of 0 matches clusters of any identity. */
 static void add_revocation(struct revocations *list, int64_t until_ms, const char *cluster, const char *node,
                            uint8_t identity)
 {
@@ -56,7 +56,7 @@ TEST(revoking_a_cluster_covers_only_its_earlier_certificates)
     add_revocation(&list, 110, "alpha", "", 0);
     assert_true(is_revoked(&list, 1, "alpha", "n1", 0));
     assert_true(is_revoked(&list, 110, "ALPHA", "", 1));    /* the arbiter ignores case */
-    assert_false(is_revoked(&list, 111, "alpha", "n1", 0)); /* made since: the cluster has joined again */
+    assert_false(is_revoked(&list, 111, "alpha", "n1", 0)); /* issued after the revocation */
     assert_false(is_revoked(&list, 5, "beta", "n1", 0));
     assert_there_and_back(&list);
     revocations_fini(&list);
@@ -92,7 +92,7 @@ TEST(redundant_revocations_are_dropped_from_the_list)
     add_revocation(&list, 112, "alpha", "", 1);
     add_revocation(&list, 7, "beta", "", 0);
     assert_int_equal(list.count, 4);
-    add_revocation(&list, 111, "Alpha", "", 0); /* all but the newest of one identity */
+    add_revocation(&list, 111, "Alpha", "", 0); /* replaces the entries for n1 and n2 */
     assert_int_equal(list.count, 3);
     add_revocation(&list, 112, "alpha", "", 0);
     assert_int_equal(list.count, 2);
@@ -100,7 +100,7 @@ TEST(redundant_revocations_are_dropped_from_the_list)
     revocations_fini(&list);
 }
 
-/* Also within the same second, and after a clock that was ahead has been corrected. */
+/* This must also hold in the same millisecond, and after a clock that was ahead has been corrected. */
 TEST(certificate_issued_after_a_revocation_is_not_revoked)
 {
     struct revocations list = {0};

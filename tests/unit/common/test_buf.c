@@ -11,7 +11,7 @@ TEST(empty_buffer_allocates_no_memory)
 
     q_buf_init(&buf);
     assert_null(buf.data);
-    assert_non_null(q_buf_bytes(&buf)); /* offsets may be added to it */
+    assert_non_null(q_buf_bytes(&buf)); /* callers may do pointer arithmetic on it */
     assert_int_equal(buf.size, 0);
     q_buf_append(&buf, NULL, 0);
     q_buf_consume(&buf, 0);
@@ -48,8 +48,7 @@ TEST(put_offsets_are_relative_to_the_first_unconsumed_byte)
     q_buf_fini(&buf);
 }
 
-/* A queue of counted bytes compared with a plain count: appending and consuming in any mixture keeps the
- * order. */
+/* The bytes come from a counter, so a second counter can check their order as they are consumed. */
 TEST(random_appends_and_consumes_keep_fifo_order)
 {
     struct q_buf buf;

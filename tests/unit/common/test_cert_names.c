@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which names of a certificate are a cluster's. */
+/* Tests which names in a certificate match a cluster name. */
 #include <string.h>
 
 #include "common/base/array.h"

@@ -5,7 +5,7 @@
 #include "common/log/condition.h"
 #include "tests/unit/support/unit.h"
 
-/* A log that has not been opened writes to stderr. */
+/* Returns how many lines are logged when a condition cycles through `count` texts. The log goes to stderr. */
 static int lines_for_sentences(int count)
 {
     FILE *log = tmpfile();

@@ -46,7 +46,7 @@ static int stop_listening(void **state)
 
 GROUP_FIXTURE(listen_at_path, stop_listening);
 
-/* Asks a daemon that reads the whole request, says this, and hangs up. */
+/* Sends a request to a fake daemon, which reads it, answers with `reply`, and hangs up. */
 static void ask(const char *reply, struct control_answer *answer)
 {
     static const char request[] = "status\n";
@@ -112,7 +112,7 @@ TEST(request_to_a_hung_daemon_times_out)
     assert_int_equal(answer.outcome, CONTROL_TIMED_OUT);
     assert_true(clock_monotonic_ms() - start_ms >= SHORT_MS);
     control_answer_fini(&answer);
-    abandoned = accept(listener, NULL, NULL); /* out of the next one's way */
+    abandoned = accept(listener, NULL, NULL); /* clear the backlog for the next test */
     assert_true(abandoned >= 0);
     close(abandoned);
 }

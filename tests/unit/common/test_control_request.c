@@ -8,7 +8,7 @@
 #include "common/control/server.h"
 #include "tests/unit/support/unit.h"
 
-/* The words, each in angle brackets. */
+/* Parses a request, and returns its words, each in angle brackets. */
 static const char *words(const char *bytes, size_t size, bool quoting)
 {
     static char text[512];

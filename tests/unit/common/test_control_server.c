@@ -36,7 +36,7 @@ static void connect_next(void *data)
     int fd = socket(AF_UNIX, SOCK_STREAM, 0);
 
     (void)data;
-    assert_true(connected < CLIENTS); /* otherwise the test's time is up */
+    assert_true(connected < CLIENTS); /* a further call is the test's timeout */
     connected_ms[connected] = clock_monotonic_ms();
     assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
     assert_int_equal(qb_loop_poll_add(loop, QB_LOOP_MED, fd, POLLIN, &connected_ms[connected], on_dropped),

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The heap of deadlines compared with a plain search for the earliest one.
- */
+/* Checks the heap of deadlines against a linear search for the earliest entry. */
 #include "common/base/deadline_heap.h"
 #include "tests/unit/support/unit.h"
 
@@ -29,7 +27,7 @@ static int finish(void **state)
 
 GROUP_FIXTURE(prepare, finish);
 
-/* The correct answer: the earliest, and of several the one that was set first. */
+/* Finds the earliest entry by linear search. In a tie, the entry that was set first wins. */
 static struct deadline *earliest(void)
 {
     struct deadline *best = NULL;
@@ -87,7 +85,7 @@ TEST(setting_the_same_deadline_again_changes_nothing)
     deadline_clear(&heap, &entries[1]);
 }
 
-/* Thousands of sets, moves and removals, few distinct times so that ties abound. */
+/* Makes thousands of random changes, with few distinct times so that there are many ties. */
 TEST(first_entry_is_always_the_earliest)
 {
     uint32_t random = 12345;

@@ -204,7 +204,7 @@ TEST(empty_message_of_a_known_type_is_delivered)
 {
     append_message(WIRE_STARTTLS, 0);
     feed(SIZE_MAX);
-    expect_message(WIRE_STARTTLS, 6); /* that the body must not be empty is the decoder's to say */
+    expect_message(WIRE_STARTTLS, 6); /* rejecting an empty body is the decoder's job */
 }
 
 /* Discards 4 GiB, and finds the message after them. */
@@ -262,7 +262,7 @@ TEST(idle_framer_frees_its_buffer)
     expect_message(WIRE_ECHO_REQUEST, 14);
     expect_more();
     assert_int_equal(framer.buf.capacity, 0);
-    /* Nor after a read that returned nothing. */
+    /* The buffer is also freed after a read that has returned nothing. */
     assert_non_null(wire_framer_room(&framer, WIRE_HEADER_SIZE, &room));
     wire_framer_fed(&framer, 0);
     assert_int_equal(framer.buf.capacity, 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The end of a stream of messages; test_framer and test_tls_channel cover what comes before. */
+/* Tests how a message stream ends. test_framer and test_tls_channel cover its normal operation. */
 #include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -34,8 +34,7 @@ TEST(clean_shutdown_with_unread_input_does_not_reset_the_connection)
 }
 
 /*
- * So that nobody mistakes a crash for a clean exit: without a clean shutdown nothing is read, and nothing
- * queued is sent.
+ * An abrupt close neither reads input nor sends queued output, so the peer cannot take it for a clean exit.
  */
 TEST(abrupt_close_discards_queued_output)
 {
@@ -54,7 +53,7 @@ TEST(abrupt_close_discards_queued_output)
     close(peer);
 }
 
-/* It comes as fast as it is read: others still get their turn. */
+/* A peer that sends as fast as we read must not starve the other connections. */
 TEST(receiving_an_endless_message_yields_when_the_step_budget_is_spent)
 {
     static const uint8_t endless[4096] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Node sets compared with a bit mask, over all subsets of a few ids; and what they print.
- */
+/* Checks node sets against bit masks, over all subsets of a few IDs, and checks their text. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,10 +9,10 @@
 #define IDS 6
 #define MASKS (1u << IDS)
 
-/* Including the ends of the range: an id is a number, not an index. */
+/* These include the extreme values, to catch code that treats an ID as an index or as signed. */
 static const uint32_t id_of[IDS] = {1, 2, 7, 0x7fffffff, 0x80000000, UINT32_MAX};
 
-static struct node_set sets[MASKS]; /* by mask of ids */
+static struct node_set sets[MASKS]; /* indexed by a mask over id_of */
 
 static int make_sets(void **state)
 {
@@ -23,7 +21,7 @@ static int make_sets(void **state)
         uint32_t ids[2 * IDS];
         size_t count = 0;
 
-        /* Descending, and each one twice. */
+        /* List the IDs in descending order and twice each, so that the set must sort and deduplicate them. */
         for (uint32_t i = IDS; i-- > 0;)
             for (int twice = 0; twice < 2; twice++)
                 if ((mask >> i & 1) != 0)
@@ -149,8 +147,7 @@ TEST(set_is_formatted_as_its_ids_or_as_none)
     assert_string_equal(text, "1,2,7,2147483647,2147483648,4294967295");
 }
 
-/* Whatever the size of the buffer: terminated, never past the end, only whole ids, dots if anything is
- * missing. */
+/* For any buffer size, the text is terminated, has only whole IDs, and ends in "..." if any are missing. */
 TEST(truncated_text_ends_in_an_ellipsis)
 {
     const char *whole = "1,2,7,2147483647,2147483648,4294967295";

@@ -58,13 +58,13 @@ static const struct option_row rows[] = {
     {.more = shared},
 };
 
-/* The list is a constant, so this also shows that argv, which ps displays, is not written to. */
+/* Parses `-S list`. The list is read-only, which proves that the parser leaves argv intact for ps to show. */
 static enum q_err apply(const char *list)
 {
     return options_parse(rows, 3, (char *[]){(char *)"program", (char *)"-S", (char *)list, NULL}, &why);
 }
 
-/* Words separated by blanks. */
+/* Parses a command line whose arguments are separated by blanks. */
 static enum q_err parse(const char *words)
 {
     static char copy[256];
@@ -221,6 +221,6 @@ TEST(help_option_stops_parsing_of_later_options)
 {
     assert_int_equal(parse("-hd --nonsense"), Q_OK);
     assert_int_equal(sample.operation, 'h');
-    assert_int_equal(parse("-d"), Q_OK); /* and nothing is left of it */
+    assert_int_equal(parse("-d"), Q_OK); /* the aborted parse has left no state behind */
     assert_int_equal(sample.debug_count, 1);
 }

@@ -31,8 +31,8 @@ TEST(invalid_utf8_is_escaped)
 {
     assert_string_equal(shown("\377\200", 2), "\\xff\\x80");
     assert_string_equal(shown("\303", 1), "\\xc3");
-    assert_string_equal(shown("\300\257", 2), "\\xc0\\xaf");                   /* longer than needed */
-    assert_string_equal(shown("\340\237\277", 3), "\\xe0\\x9f\\xbf");          /* the same */
+    assert_string_equal(shown("\300\257", 2), "\\xc0\\xaf");                   /* an overlong encoding */
+    assert_string_equal(shown("\340\237\277", 3), "\\xe0\\x9f\\xbf");          /* an overlong encoding */
     assert_string_equal(shown("\355\240\200", 3), "\\xed\\xa0\\x80");          /* a surrogate */
     assert_string_equal(shown("\364\220\200\200", 4), "\\xf4\\x90\\x80\\x80"); /* above U+10FFFF */
     assert_string_equal(shown("\360\217\277\277", 4), "\\xf0\\x8f\\xbf\\xbf");

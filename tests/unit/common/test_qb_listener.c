@@ -24,7 +24,7 @@
 static struct sockaddr_un address = {.sun_family = AF_UNIX};
 static const char *const service = address.sun_path + 1;
 
-/* In the child: take the name, tell the parent, and stay until it ends. */
+/* Runs in the child: listens on the service's socket, tells the parent, and waits to be killed. */
 static void listen_for_ever(int ready)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM, 0);
@@ -36,7 +36,7 @@ static void listen_for_ever(int ready)
     _exit(1);
 }
 
-/* A connection to a process of that user, in a PID namespace of its own if `namespaces` says so. */
+/* Starts a listener as user `uid`, with the clone flags `namespaces`, and returns a connection to it. */
 static int connect_to(uid_t uid, int namespaces, pid_t *pid)
 {
     int ready[2], fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -79,7 +79,7 @@ static void check(uid_t uid, int namespaces, enum q_err wanted, const char *word
     assert_int_equal(qb_listener_check(service, &why), wanted);
     end(fd, pid);
     assert_int_equal(qb_connections_check(service, &peer, &why), Q_ERR_IO);
-    /* In between, somebody else may take the name. */
+    /* The check must also fail while nobody listens, because any user could take the name next. */
     assert_int_equal(qb_listener_check(service, &why), Q_ERR_CLOSED);
 }
 

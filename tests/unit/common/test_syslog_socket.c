@@ -25,7 +25,7 @@ static int open_daemon(void)
     return fd;
 }
 
-/* The next line behind priority, date and name; NULL: none. */
+/* Receives the next syslog line, and returns its text without the header. Returns NULL if there is none. */
 static const char *next_line(int fd, int priority)
 {
     static char line[4096];

@@ -28,7 +28,7 @@ static void check_prompt(int fd)
     assert_string_equal(congestion_control, "reno");
 }
 
-/* The device sets this while it connects, the arbiter only on the listening socket. */
+/* The device sets the options on its connection. The arbiter's connections inherit them from the listener. */
 TEST(low_latency_options_apply_to_both_ends_of_a_connection)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};

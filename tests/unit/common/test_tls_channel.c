@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The stream: plain text, upgrade, data, back pressure, ends. Which peers are accepted:
- * test_tls_handshake.c. */
+/*
+ * Tests the TLS channel as a stream: plain text, the upgrade to TLS, data, back pressure and closing.
+ * test_tls_handshake.c tests which peers are accepted.
+ */
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -56,7 +58,7 @@ static void connect_pair(struct tls_pair *pair)
         fail_msg("%s; %s", tls_channel_error(&pair->server), tls_channel_error(&pair->client));
 }
 
-/* Two TCP sockets over the loopback, since only TCP resets. */
+/* Creates two connected TCP sockets on the loopback interface, for tests that need a TCP reset. */
 static void tcp_sockets(int *one, int *other)
 {
     int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -132,7 +134,7 @@ TEST(reset_or_broken_pipe_closes_a_plain_text_channel)
     assert_int_equal(tls_channel_read(&ch, (char[8]){0}, 8, &count), Q_ERR_CLOSED);
     assert_int_equal(tls_channel_end(&ch), TLS_END_RESET);
     assert_string_not_equal(tls_channel_error(&ch), "");
-    /* Dead stays dead. */
+    /* A dead channel keeps failing. */
     assert_int_equal(tls_channel_write(&ch, "x", 1, &count), Q_ERR_CLOSED);
     tls_channel_fini(&ch);
     close(one);
@@ -213,8 +215,8 @@ TEST(data_sent_right_after_the_finished_message_is_read)
     tls_pair_init(&pair, server_creds, client_creds);
     assert_int_equal(tls_channel_handshake(&pair.client), Q_ERR_AGAIN);
     assert_int_equal(tls_channel_handshake(&pair.server), Q_ERR_AGAIN);
-    assert_int_equal(tls_channel_handshake(&pair.client), Q_OK); /* Finished is out */
-    tls_pair_write(&pair.client, "INIT", 4);                     /* and this behind it */
+    assert_int_equal(tls_channel_handshake(&pair.client), Q_OK); /* the client has sent Finished */
+    tls_pair_write(&pair.client, "INIT", 4);                     /* and data right after it */
     assert_int_equal(tls_channel_handshake(&pair.server), Q_OK);
     expect_text(&pair.server, "INIT");
     tls_pair_fini(&pair);
@@ -261,7 +263,7 @@ TEST(handshake_and_data_work_when_bytes_arrive_one_at_a_time)
         assert_int_equal(send(near_server, &byte, 1, 0), 1);
         err = tls_channel_read(&server, buf, sizeof(buf), &count);
         assert_true(err == Q_ERR_AGAIN || (err == Q_OK && count == 4));
-        assert_false(tls_channel_pending(&server)); /* part of a record is no reason to come back */
+        assert_false(tls_channel_pending(&server)); /* an incomplete record does not count as pending */
     }
     tls_channel_fini(&server);
     tls_channel_fini(&client);
@@ -328,7 +330,7 @@ TEST(data_larger_than_one_record_arrives_intact)
     tls_pair_fini(&pair);
 }
 
-/* The peer does not read: the writer is told, keeps its bytes, and nothing is lost or repeated later. */
+/* While the peer does not read, the writer gets Q_ERR_AGAIN and must retry with the same bytes. */
 TEST(blocked_write_resumes_without_losing_or_repeating_data)
 {
     static unsigned char sent[8 << 20], got[8 << 20];
@@ -348,7 +350,7 @@ TEST(blocked_write_resumes_without_losing_or_repeating_data)
     assert_int_equal(err, Q_ERR_AGAIN);
     assert_int_equal(tls_channel_want(&pair.server), TLS_WANT_WRITE);
     assert_int_equal(tls_channel_write(&pair.server, sent + total, 1000, &count), Q_ERR_AGAIN);
-    /* By now more is queued behind it. */
+    /* A retry may also be longer, because the caller has queued more data meanwhile. */
     assert_int_equal(tls_channel_write(&pair.server, sent + total, 3000, &count), Q_ERR_AGAIN);
     received = tls_pair_read_all(&pair.client, (char *)got, sizeof(got), &end);
     assert_int_equal(end, Q_ERR_AGAIN);
@@ -387,7 +389,8 @@ TEST(rest_of_a_partly_read_record_is_reported_as_pending)
     assert_false(tls_channel_pending(&pair.server));
     assert_int_equal(tls_channel_read(&pair.server, buf, 4, &count), Q_OK);
     assert_int_equal(count, 4);
-    assert_int_equal(recv(pair.server_fd, buf, 1, MSG_PEEK), -1); /* nothing for epoll to tell */
+    /* The socket is empty, so epoll would not wake us. */
+    assert_int_equal(recv(pair.server_fd, buf, 1, MSG_PEEK), -1);
     assert_true(tls_channel_pending(&pair.server));
     assert_int_equal(tls_channel_read(&pair.server, buf, 4, &count), Q_OK);
     assert_memory_equal(buf, "ef", 2);
@@ -408,7 +411,8 @@ TEST(clean_shutdown_is_distinguished_from_eof_and_reset)
     connect_pair(&pair);
     tls_pair_write(&pair.client, "last", 4);
     tls_channel_shutdown(&pair.client);
-    assert_int_equal(tls_channel_read(&pair.server, buf, 8, &count), Q_OK); /* what came before counts */
+    /* Data before the shutdown arrives. */
+    assert_int_equal(tls_channel_read(&pair.server, buf, 8, &count), Q_OK);
     assert_int_equal(tls_channel_read(&pair.server, buf, 8, &count), Q_ERR_CLOSED);
     assert_int_equal(tls_channel_end(&pair.server), TLS_END_CLEAN);
     assert_string_equal(tls_channel_version(&pair.server), "TLSv1.3");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* When credentials must be loaded again because their files have changed. */
+/* Tests when credentials must be loaded again because their files have changed. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -31,7 +31,7 @@ static void drop(struct place *place)
     test_dir_remove(place->dir);
 }
 
-/* Like a program that writes whole files. */
+/* Replaces a file by renaming a new one over it. */
 static void replace(const struct place *place, const char *path)
 {
     char *fresh = test_path(place->dir, "fresh");
@@ -52,14 +52,14 @@ static void check_all(struct place *place)
     assert_false(is_old(place));
     assert_false(is_old(place));
     replace(place, place->one);
-    assert_false(is_old(place)); /* perhaps half of a change */
+    assert_false(is_old(place)); /* not yet: the other file may be about to change too */
     replace(place, place->other);
     assert_false(is_old(place));
     assert_true(is_old(place));
-    assert_true(is_old(place)); /* until they are loaded */
+    assert_true(is_old(place)); /* stays true until the reset */
     tls_file_watch_reset(&place->files, &place->source);
     assert_false(is_old(place));
-    /* The attempt to load is what reports a missing file. */
+    /* A deleted file counts as a change, so that the attempt to reload reports it. */
     assert_int_equal(unlink(place->other), 0);
     assert_false(is_old(place));
     assert_true(is_old(place));

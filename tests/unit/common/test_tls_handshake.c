@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which peers are accepted, in both roles, with our own channel and with plain OpenSSL. */
+/* Tests which peers are accepted, in both roles, with our own channel and with plain OpenSSL. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -25,7 +25,7 @@ static int make_world(void **state)
 {
     (void)state;
     ca = test_cert_ca("QNet CA");
-    foreign_ca = test_cert_ca("QNet CA"); /* same name, as each arbiter's has */
+    foreign_ca = test_cert_ca("QNet CA"); /* every arbiter's CA has this name */
     server_cert = test_cert_leaf("Qnetd Server", &ca);
     client_cert = test_cert_leaf("alpha", &ca);
     server_creds = test_credentials(&(struct tls_credentials_source){.client_cert_required = true},
@@ -46,7 +46,7 @@ static int drop_world(void **state)
 
 GROUP_FIXTURE(make_world, drop_world);
 
-/* --- A client of plain OpenSSL, which may do what ours never would --------------------------------- */
+/* ---- a plain OpenSSL client, which can misbehave ---- */
 
 struct bare {
     SSL_CTX *ctx;
@@ -54,7 +54,7 @@ struct bare {
     struct tls_pair pair;
 };
 
-/* own NULL: without certificate. */
+/* Sets up a client with the certificate `own`, or without one if that is NULL. */
 static void bare_init(struct bare *b, struct tls_credentials *server, const struct test_cert *own,
                       int version)
 {
@@ -106,8 +106,10 @@ static void expect_refusal(struct bare *b, const char *words)
     assert_null(tls_channel_peer(&b->pair.server));
 }
 
-/* The number (SSL_AD_...) of the alert that the client gets, negative if it gets none. The words differ
- * between releases of OpenSSL. */
+/*
+ * Returns the SSL_AD_* number of the alert that the client gets, or a negative value if there is none. The
+ * alert's text would differ between OpenSSL releases.
+ */
 static int alert_seen(struct bare *b)
 {
     char buf[16];
@@ -359,7 +361,7 @@ TEST(endless_key_updates_without_data_fail_the_connection)
     bare_init(&b, server_creds, &client_cert, TLS1_3_VERSION);
     assert_int_equal(bare_handshake(&b), Q_OK);
     (void)SSL_do_handshake(b.ssl);
-    for (int i = 0; i < 100; i++) { /* with data in between they may go on for ever */
+    for (int i = 0; i < 100; i++) { /* key updates with data in between are unlimited */
         assert_int_equal(SSL_key_update(b.ssl, SSL_KEY_UPDATE_REQUESTED), 1);
         assert_int_equal(SSL_do_handshake(b.ssl), 1);
         assert_int_equal(SSL_write(b.ssl, "x", 1), 1);
@@ -379,7 +381,7 @@ TEST(endless_key_updates_without_data_fail_the_connection)
     bare_fini(&b);
 }
 
-/* Each costs more than a message, and hundreds of them fit into what one read of the socket takes. */
+/* A key update costs more CPU than a message, and one read from the socket can hold hundreds of them. */
 TEST(burst_of_key_updates_fails_the_connection)
 {
     const int updates_per_byte = 4;
@@ -505,7 +507,7 @@ TEST(device_rejects_an_expired_arbiter_certificate_unless_allowed)
     assert_int_equal(client_meets(&expired, true, why, sizeof(why), &server_why), Q_OK);
     test_cert_free(&expired);
 
-    /* The switch permits nothing else. */
+    /* Accepting expired certificates must not also accept a wrong name or CA. */
     params.common_name = "Other";
     other = test_cert_make(&params, &ca);
     assert_int_equal(client_meets(&other, true, why, sizeof(why), &server_why), Q_ERR_INVALID);
@@ -526,13 +528,14 @@ TEST(device_reports_the_alert_when_the_arbiter_rejects_its_certificate)
     char dir_text[16];
     size_t count;
 
-    /* Trusts the arbiter, but has a certificate from elsewhere. */
+    /* The client trusts the arbiter, but its own certificate is from another CA. */
     client = test_credentials(&(struct tls_credentials_source){.peer_name = "Qnetd Server"}, TLS_ROLE_CLIENT,
                               &foreign, &ca);
     tls_pair_init(&pair, server_creds, client);
     (void)tls_pair_handshake(&pair);
     assert_int_equal(pair.server_err, Q_ERR_INVALID);
-    assert_int_equal(pair.client_err, Q_OK); /* under TLS 1.3 the verdict comes after the client's end */
+    /* In TLS 1.3, the client finishes its handshake before the server has checked its certificate. */
+    assert_int_equal(pair.client_err, Q_OK);
     assert_int_equal(tls_channel_read(&pair.client, dir_text, sizeof(dir_text), &count), Q_ERR_INVALID);
     assert_int_equal(tls_channel_end(&pair.client), TLS_END_REFUSED);
     assert_non_null(strstr(tls_channel_error(&pair.client), "alert \"unknown CA\""));

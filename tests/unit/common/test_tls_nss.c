@@ -15,13 +15,13 @@
 
 /* Two databases: the arbiter's, with the CA, and a device's. */
 struct world {
-    const char *format; /* "sql:" or, of old, "dbm:" */
+    const char *format; /* "sql:", or the legacy "dbm:" */
     char *dir;
     char *arbiter;
     char *device;
     char *password;
     char *noise;
-    char *answers; /* to certutil -2: a CA, path length 0, critical */
+    char *answers; /* the input for `certutil -2`: a CA, path length 0, critical */
 };
 
 static struct q_failure why;
@@ -64,7 +64,7 @@ static void make_arbiter_database(struct world *w)
     free(ca);
 }
 
-/* A request from the device's database, signed in the arbiter's, imported again: one more "Cluster Cert". */
+/* Adds a "Cluster Cert" to the device's database: makes a request, has the CA sign it, and imports it. */
 static void add_cluster_certificate(struct world *w, const char *serial, const char *const *key_options)
 {
     char *request = test_path(w->dir, "node.crq");
@@ -94,7 +94,7 @@ static void make_device_database(struct world *w, const char *const *key_options
     free(ca);
 }
 
-/* A directory with the arbiter's database, whose password is the first line of password. */
+/* Creates the arbiter's database in a new directory. The first line of `password` protects it. */
 static struct world make_world_in(const char *format, const char *password)
 {
     struct world w = {.format = format, .dir = test_dir_make()};
@@ -154,7 +154,7 @@ static struct tls_credentials *load(const struct tls_credentials_source *src, en
     return creds;
 }
 
-/* The databases of w accept each other; the arbiter sees the cluster's name. */
+/* Asserts that a handshake between the two databases succeeds, and that each side sees the other's name. */
 static void check_handshake(const struct world *w, const char *password_file)
 {
     struct tls_credentials_source src = arbiter_source(w, password_file);
@@ -197,7 +197,7 @@ TEST(handshake_succeeds_with_databases_that_have_an_empty_password)
     w = make_world("");
     make_device_database(&w, RSA_KEY);
     check_handshake(&w, NULL);
-    check_handshake(&w, w.password); /* an empty password file is the same */
+    check_handshake(&w, w.password); /* an empty password file works like none */
     remove_world(&w);
 }
 
@@ -261,7 +261,7 @@ TEST(handshake_succeeds_with_several_certificates_under_one_nickname)
     remove_world(&w);
 }
 
-/* The format before 2018, with cert8.db and key3.db. */
+/* DBM was NSS's format before 2018, with the files cert8.db and key3.db. */
 TEST(handshake_succeeds_with_legacy_dbm_databases)
 {
     struct world w;
@@ -295,7 +295,7 @@ TEST(expired_certificate_is_loaded_only_if_allowed)
     assert_non_null(creds);
     tls_credentials_unref(creds);
 
-    /* A valid one under the same nickname is preferred. */
+    /* A valid certificate under the same nickname is preferred. */
     CERTUTIL(&w, w.arbiter, "-S", "-n", "QNetd Cert", "-s", "CN=Qnetd Server", "-c", "QNet CA", "-t", "u,u,u",
              "-m", "121", "-v", "12", "-z", w.noise, "-k", "rsa", "-g", "2048", "-Z", "SHA256");
     src.allow_expired = false;

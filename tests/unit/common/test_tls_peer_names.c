@@ -139,7 +139,7 @@ TEST(last_of_several_common_names_is_used)
     expect_names(cert, 1, "last");
 }
 
-/* 16-bit text of the old days is the same name. */
+/* BMPString is a legacy ASN.1 string type with 16 bits per character. */
 TEST(bmpstring_common_name_is_decoded)
 {
     struct test_cert cert = make("x", 0, NULL);

@@ -18,7 +18,7 @@
 static struct test_cert ca, own;
 static struct q_failure why;
 
-/* Files that would load; each test then damages one. */
+/* A valid set of files, of which a test then damages one. */
 struct files {
     char *dir;
     struct tls_credentials_source src;
@@ -179,7 +179,7 @@ TEST(files_that_are_not_pem_are_refused)
     remove_files(&f);
 }
 
-/* As corosync-qnetd-certutil exports its CA: text first, lines ending CR LF. */
+/* corosync-qnetd-certutil exports its CA like this: a description first, and PEM lines that end in CR LF. */
 TEST(text_around_a_pem_block_is_ignored)
 {
     struct files f = make_files();
@@ -257,7 +257,7 @@ TEST(load_fails_only_if_all_cas_have_expired)
 
     test_write_certs(f.src.pem.ca_file, (const struct test_cert *[]){&old, NULL});
     expect(&f, Q_ERR_EXPIRED, "CN=Old CA", "expired");
-    /* One that is still valid is enough; the earliest end is in the past, and is reported. */
+    /* Loading succeeds as long as one of the CAs is still valid. */
     test_write_certs(f.src.pem.ca_file, (const struct test_cert *[]){&old, &ca, NULL});
     assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &creds, &why), Q_OK);
     assert_int_equal(tls_credentials_facts(creds)->ca_count, 2);

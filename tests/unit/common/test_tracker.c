@@ -32,8 +32,8 @@ static int start_record(void **state)
 FIXTURE(start_record, NULL);
 
 /*
- * Takes an answer, with ' in place of ", at this second. Returns the first issue. The step is made twice, as
- * it is when another process recalls the answer.
+ * Tracks a probe answer at second `at_s`, and returns its first issue. `members` is JSON with ' for ". The
+ * step runs twice, as it does when another process reuses a saved answer.
  */
 static const struct service *answer(int at_s, const char *members)
 {

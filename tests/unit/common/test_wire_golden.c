@@ -63,13 +63,16 @@ TEST(captured_messages_contain_the_required_tlvs)
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         load(&wire_vectors[i]);
         assert_true(wire_decode(q_buf_bytes(&bytes), bytes.size, &decoded));
-        /* The reply to an INIT without arrays has none either, which no upstream device would accept. */
+        /*
+         * One captured INIT_REPLY lacks the required lists of supported messages and options, as its INIT
+         * did.
+         */
         assert_int_equal(wire_has_required(&decoded),
                          strncmp(wire_vectors[i].text, "INIT_REPLY error=0 seq", 22) != 0);
     }
 }
 
-/* The bytes left of the body, as a message of their own: valid iff the cut is between two TLVs. */
+/* Each truncated message gets a header with the correct new length. */
 TEST(truncated_body_decodes_only_if_cut_at_a_tlv_boundary)
 {
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
@@ -93,8 +96,7 @@ TEST(truncated_body_decodes_only_if_cut_at_a_tlv_boundary)
     }
 }
 
-/* Bytes cut off after an unchanged header: the framer never passes that on, but the decoder must not read
- * beyond them. */
+/* The framer never passes on a message that is shorter than its header says, but the decoder must cope. */
 TEST(decoding_fails_if_the_size_differs_from_the_header)
 {
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {

@@ -7,7 +7,9 @@
 
 #define ANY (-1)
 
-/* The table of section 3 as slots, written independently of the table under test. */
+/*
+ * The required TLVs from section 3 of docs/spec/qnet-protocol.md, written independently of the code's table.
+ */
 static const struct {
     enum wire_type type;
     int discriminator; /* list type of NODE_LIST, error of INIT_REPLY */

@@ -25,7 +25,7 @@ static int tear_down(void **state)
 
 FIXTURE(set_up, tear_down);
 
-/* The table of section 4, written again: what the rules should be. */
+/* Returns whether a TLV may have this size. This is an independent copy of the table in spec section 4. */
 static bool expected_length(uint32_t slot, size_t size)
 {
     static const uint8_t exact[WIRE_SLOT_COUNT] = {
@@ -63,7 +63,7 @@ static bool expected_length(uint32_t slot, size_t size)
     return slot != WIRE_TLV_NODE_INFO && (slot != WIRE_SLOT_REASON || size <= 1024);
 }
 
-/* Zero bytes, but with a first byte that every limited value accepts... except where only 0 would do. */
+/* Fills a TLV's value with zeros, except for a first byte of 1, since some enumerations reject 0. */
 static void fill_value(uint8_t *value, size_t size)
 {
     memset(value, 0, size);
@@ -258,7 +258,7 @@ TEST(tlv_that_belongs_to_another_message_type_is_ignored)
     }
 }
 
-/* A message with only its first TLV: everything else reads as zero, whatever the struct held before. */
+/* Each message has only an unknown TLV. All its fields must be zero, whatever the struct held before. */
 TEST(absent_fields_are_decoded_as_zero)
 {
     static struct wire_message zeros;
@@ -271,7 +271,9 @@ TEST(absent_fields_are_decoded_as_zero)
         assert_true(decode(&bytes));
         assert_int_equal(decoded.present, 0);
         assert_int_equal(decoded.seq, 0);
-        /* The text shows every field that is marked as present, but no padding. */
+        /*
+         * Compare the messages as text with all fields marked as present, because memcmp() would see padding.
+         */
         zeros.type = decoded.type;
         zeros.present = decoded.present = UINT64_MAX;
         wire_text(expected, sizeof(expected), &zeros);

@@ -112,14 +112,14 @@ static void send_u32(uint64_t conn, int32_t id, uint32_t value)
     request_send(&driver, conn);
 }
 
-/* What the daemon's own calls of cfg_* add. */
+/* Empties the outbox and returns it, for a direct call of a cfg_* function. */
 static struct outbox *fresh(void)
 {
     outbox_reset(&driver.out);
     return &driver.out;
 }
 
-/* The only message, as it goes to all nodes. */
+/* Asserts that the outbox has exactly one multicast, of this function and size, and returns its bytes. */
 static const uint8_t *message(uint32_t function, size_t size)
 {
     const struct outbox_item *item = out_item(&driver, OUTBOX_MULTICAST, 0);
@@ -216,7 +216,7 @@ TEST(node_status_returns_protocol_versions_and_links)
     link_nodes[0].onwire_max = 3;
     link_nodes[0].onwire_version = 2;
     link_nodes[0].external = true;
-    memset(link_nodes[0].links[0].destination, 'x', 256); /* no end */
+    memset(link_nodes[0].links[0].destination, 'x', 256); /* no terminator */
     send_node_status(1, 1);
     bytes = out_answer(&driver, A, 16, 4200, CS_ERROR_OK);
     assert_int_equal(ipc_get_u32(bytes, 24), 1);
@@ -279,7 +279,7 @@ TEST(kill_request_makes_the_named_member_exit)
     assert_string_equal((const char *)bytes + 32, "because");
     for (size_t i = 39; i < 288; i++)
         assert_int_equal(bytes[i], 0);
-    deliver(ME, bytes, 288); /* that is not us */
+    deliver(ME, bytes, 288); /* the order is for node 1, not for this node */
     assert_int_equal(driver.out.list.count, 0);
     ipc_put_u32(bytes, 16, ME);
     deliver(1, bytes, 288);
@@ -308,7 +308,7 @@ TEST(oversized_or_unterminated_kill_reason_is_truncated)
     assert_int_equal(ipc_get_u16(message(1, 288), 24), 3);
     assert_int_equal(message(1, 288)[35], 0);
 
-    /* From a node of the other byte order, and not printable. */
+    /* The order comes from a big-endian node, and its reason has unprintable characters. */
     totem_put_u32(bytes, 1 << 16 | 1, TOTEM_BIG_ENDIAN);
     totem_put_u32(bytes + 16, ME, TOTEM_BIG_ENDIAN);
     totem_put_u16(bytes + 24, 5, TOTEM_BIG_ENDIAN);
@@ -348,7 +348,7 @@ static void asked(size_t n, uint64_t conn, uint32_t flags)
     assert_int_equal(ipc_get_u32(bytes, 28), 0);
 }
 
-/* The n-th answer to that client's request. */
+/* Asserts that answer number `n` in the outbox goes to `conn`, with this ID and error. */
 static void answered(size_t n, uint64_t conn, int32_t id, enum cs_error error)
 {
     const struct outbox_item *item = out_item(&driver, OUTBOX_ANSWER, n);
@@ -359,13 +359,13 @@ static void answered(size_t n, uint64_t conn, int32_t id, enum cs_error error)
     assert_int_equal(ipc_get_u32(bytes, 16), error);
 }
 
-/* The decision is made; our message comes back; we leave. */
+/* Checks the end of an approved shutdown: the node leaves once its own announcement is delivered to it. */
 static void we_leave(void)
 {
     uint8_t bytes[16];
 
     memcpy(bytes, message(2, 16), 16);
-    deliver(1, bytes, 16); /* somebody else's */
+    deliver(1, bytes, 16); /* the same announcement from another node */
     assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)),
                         "Node 1 is stopping on request");
     assert_int_equal(driver.out.list.count, 1);
@@ -419,9 +419,9 @@ TEST(shutdown_proceeds_when_all_clients_consent)
     (void)out_answer(&driver, B, 9, 24, CS_ERROR_EXIST);
     send_u32(B, REPLY_SHUTDOWN, 1);
     (void)out_answer(&driver, B, 13, 24, CS_ERROR_OK);
-    send_u32(B, REPLY_SHUTDOWN, 77); /* once more, which does not count twice */
+    send_u32(B, REPLY_SHUTDOWN, 77); /* a repeated reply does not count twice */
     (void)out_answer(&driver, B, 13, 24, CS_ERROR_OK);
-    send_u32(A, REPLY_SHUTDOWN, 1); /* was not asked */
+    send_u32(A, REPLY_SHUTDOWN, 1); /* A was not asked */
     (void)out_answer(&driver, A, 13, 24, CS_ERROR_OK);
     send_u32(C, REPLY_SHUTDOWN, 1);
     answered(0, A, 9, CS_ERROR_OK);
@@ -536,7 +536,7 @@ TEST(immediate_shutdown_overrides_a_pending_shutdown_vote)
     we_leave();
 }
 
-/* The order to leave does not come back: there is no ring. */
+/* Without a ring, the node's announcement of its shutdown is never delivered back to it. */
 TEST(shutdown_without_a_ring_proceeds_after_a_timeout)
 {
     cfg_shutdown(cfg, fresh());
@@ -566,7 +566,7 @@ TEST(concurrent_reload_requests_each_get_their_own_result)
     assert_int_equal(ipc_get_u64(first, 24), PRIVATE_ID);
     send_plain(B, RELOAD);
     memcpy(second, message(3, 32), 32);
-    deliver(1, first, 32); /* another node's, whatever it says */
+    deliver(1, first, 32); /* from node 1, although the content names this node */
     assert_int_equal(out_task(&driver, 0, OUTBOX_RELOAD)->number, 0);
     assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)), "Node 1 asks for a reload");
     deliver(ME, first, 32);
@@ -595,12 +595,12 @@ TEST(reload_proceeds_without_a_reply_if_the_requester_disconnects)
     send_plain(B, RELOAD);
     memcpy(bytes, message(3, 32), 32);
     deliver(ME, bytes, 32);
-    driver_gone(&driver, B); /* while it is carried out */
+    driver_gone(&driver, B); /* during the reload */
     cfg_reloaded(cfg, CS_ERROR_OK, fresh());
     assert_int_equal(driver.out.list.count, 0);
 }
 
-/* An order without terminator, or one that we did not give, still counts. */
+/* Only the 16-byte header of a reload message is required, and it need not match a request of this node. */
 TEST(short_or_unsolicited_reload_message_still_triggers_a_reload)
 {
     uint8_t bytes[32];

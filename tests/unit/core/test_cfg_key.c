@@ -50,7 +50,7 @@ static struct outbox *fresh(void)
     return &driver.out;
 }
 
-/* The only message to all nodes. */
+/* Asserts that the outbox has exactly one multicast, and returns its bytes. */
 static const uint8_t *announcement(void)
 {
     const struct outbox_item *item = out_item(&driver, OUTBOX_MULTICAST, 0);
@@ -82,7 +82,7 @@ TEST(key_change_first_activates_the_new_key_and_then_discards_the_old)
     assert_int_equal(ipc_get_u32(second, 16), 2);
     deliver(3, second);
     assert_int_equal(driver.out.list.count, 0);
-    deliver(ME, first); /* comes from nowhere */
+    deliver(ME, first); /* a stray repeat of the first phase */
     assert_int_equal(driver.out.list.count, 0);
     deliver(ME, second);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_FORGET);
@@ -90,7 +90,7 @@ TEST(key_change_first_activates_the_new_key_and_then_discards_the_old)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-/* A node that uses a key which another member has not loaded is not heard there. */
+/* A member that has not loaded the new key could not decrypt this node's messages. */
 TEST(new_key_is_not_used_until_all_members_have_loaded_it)
 {
     uint8_t first[MESSAGE_SIZE];
@@ -165,7 +165,7 @@ TEST(key_replaced_during_a_key_change_is_not_used)
     deliver(ME, first);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
     memcpy(second, announcement(), MESSAGE_SIZE);
-    cfg_crypto_changed(cfg, fresh()); /* while the former one is about to be forgotten */
+    cfg_crypto_changed(cfg, fresh()); /* before the old key has been discarded */
     deliver(ME, second);
     assert_int_equal(driver.out.list.count, 0);
     deliver(ME, first);

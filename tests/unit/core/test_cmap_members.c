@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the service cmap knows about the cluster: members and versions of configurations as rings come and go,
- * byte by byte as in docs/spec/totem-wire.md section 8.5; and messages of misbehaving nodes.
+ * Tests how the cmap service tracks members and their config_version across rings, and how it handles
+ * malformed messages. The byte layouts are from docs/spec/totem-wire.md section 8.5.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,7 +76,7 @@ TEST(member_keys_are_updated_when_nodes_join_and_leave)
     ring((uint32_t[]){1, 2, 3}, 3, (uint32_t[]){2}, 1);
     assert_string_equal(status("runtime.members.1.status"), "joined");
     assert_string_equal(status("runtime.members.1.ip"), "r(0) ip(10.0.0.1) ");
-    assert_string_equal(status("runtime.members.3.ip"), ""); /* it is not listed */
+    assert_string_equal(status("runtime.members.3.ip"), ""); /* not in the node list */
     assert_int_equal(out_count(&driver, OUTBOX_EVENT), 6);
 
     ring((uint32_t[]){2, 3}, 2, (uint32_t[]){2, 3}, 2);
@@ -88,7 +88,7 @@ TEST(member_keys_are_updated_when_nodes_join_and_leave)
     event_is(1, CMAP_ON_MODIFY, "runtime.members.1.status");
     assert_int_equal(number("runtime.members.1.join_count", CMAP_U32), 2);
 
-    /* Node 3 was away so briefly that only the ring noticed. */
+    /* Node 3 has left and returned: it is a member, but not in the transitional membership. */
     ring((uint32_t[]){1, 2, 3}, 3, (uint32_t[]){1, 2}, 2);
     event_is(0, CMAP_ON_MODIFY, "runtime.members.3.status");
     event_is(1, CMAP_ON_MODIFY, "runtime.members.3.join_count");
@@ -105,11 +105,11 @@ static void set_version(uint64_t version)
                      CS_ERROR_OK);
 }
 
-/* The message in docs/spec/totem-wire.md sections 8.5 and 13. */
+/* Builds the config_version message of docs/spec/totem-wire.md sections 8.5 and 13. */
 static void version_message(uint8_t bytes[336], bool has_version, uint64_t version, enum totem_order order)
 {
     memset(bytes, 0, 336);
-    memset(bytes + 4, 0xe8, 4); /* real nodes leave rubbish there */
+    memset(bytes + 4, 0xe8, 4); /* upstream leaves garbage in the padding */
     memset(bytes + 12, 0x55, 4);
     totem_put_u32(bytes + 8, has_version ? 336 : 328, order);
     bytes[24] = 1;
@@ -171,7 +171,7 @@ TEST(changed_config_version_is_multicast)
     assert_int_equal(cmap_store_set_number(&keys, "totem.config_version", CMAP_U64, 3, &changes),
                      CS_ERROR_OK);
     outbox_reset(&driver.out);
-    cmap_service_tell(service, &changes, &driver.out); /* before the first ring: nobody is there */
+    cmap_service_tell(service, &changes, &driver.out); /* there is no ring to tell yet */
     assert_int_equal(driver.out.list.count, 0);
 
     ring((uint32_t[]){2}, 1, NULL, 0);
@@ -266,7 +266,6 @@ TEST(config_version_is_found_in_a_message_with_several_keys)
     assert_false(cmap_wire_decode(bytes, sizeof(bytes), TOTEM_LITTLE_ENDIAN, &version));
 }
 
-/* Two nodes, each alone before; the one with the older version leaves. */
 TEST(joining_node_with_an_older_config_version_exits)
 {
     set_version(3);
@@ -292,7 +291,7 @@ TEST(joining_node_with_a_newer_config_version_stays)
     hear_version(1, 4);
     sync_step(SERVICE_EV_SYNC_ACTIVATE);
     assert_int_equal(driver.out.list.count, 0);
-    ring((uint32_t[]){1, 2, 3}, 3, (uint32_t[]){1, 2}, 2); /* looked at once only */
+    ring((uint32_t[]){1, 2, 3}, 3, (uint32_t[]){1, 2}, 2); /* versions are compared only at the first join */
     hear_version(3, 9);
     sync_step(SERVICE_EV_SYNC_ACTIVATE);
     sync_step(SERVICE_EV_SYNC_ABORT);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The service cmap as its clients see it, request by request at the offsets of docs/spec/corosync-ipc.md
- * section 4: what they read, change, walk and track, in the map of keys and in that of statistics; and
- * requests cut off at every length.
+ * Tests the cmap service through its clients' requests (docs/spec/corosync-ipc.md section 4): reading,
+ * changing, iterating and tracking, for both keys and statistics. It also truncates requests at every length.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -91,7 +90,7 @@ static void is_zero(const uint8_t *bytes, size_t from, size_t to)
         assert_int_equal(bytes[i], 0);
 }
 
-/* The n-th event: of this client's tracker, about that key. Values as text, NULL: none. */
+/* Asserts that event number `n` in the outbox tells this tracker about the key `name`. Returns its bytes. */
 static const uint8_t *event_is(size_t n, uint64_t conn, uint64_t cookie, uint32_t event, const char *name)
 {
     const struct outbox_item *item = out_item(&driver, OUTBOX_EVENT, n);
@@ -189,7 +188,7 @@ TEST(set_rejects_read_only_keys_and_invalid_names_or_values)
     send_adjust(A, "system.any", 1);
     (void)out_answer(&driver, A, 3, 24, CS_ERROR_ACCESS);
 
-    memset(name, 'n', 256); /* as many as its field has room for: one too many */
+    memset(name, 'n', 256); /* fills the field, which is one more than the limit */
     name[256] = '\0';
     send_set(A, name, CMAP_BINARY, large, CMAP_VALUE_MAX);
     (void)out_answer(&driver, A, 0, 24, CS_ERROR_NAME_TOO_LONG);
@@ -210,7 +209,7 @@ TEST(key_name_that_includes_a_nul_byte_is_rejected)
     request_begin(&driver, GET, 288);
     request_name(&driver, 16, "abc");
     request_u64(&driver, 280, 16);
-    request_bytes(&driver, 16, "\004\000", 2); /* its length takes the terminator in */
+    request_bytes(&driver, 16, "\004\000", 2); /* the length now includes the NUL */
     request_send(&driver, A);
     is_zero(out_answer(&driver, A, 2, 40, CS_ERROR_INVALID_PARAM), 24, 40);
 }
@@ -235,7 +234,7 @@ TEST(adjust_increments_and_decrements_only_integer_keys)
     (void)out_answer(&driver, A, 3, 24, CS_ERROR_INVALID_PARAM);
 }
 
-/* ---- walking ---- */
+/* ---- iteration ---- */
 
 TEST(iteration_returns_keys_in_sorted_order)
 {
@@ -302,7 +301,7 @@ TEST(trackers_are_notified_of_a_change_before_the_reply_is_sent)
     assert_int_equal(bytes[312], CMAP_TEXT);
     (void)event_is(1, A, 100, CMAP_ON_MODIFY, "own.key");
 
-    set_text(A, "own.key", "d"); /* nothing new */
+    set_text(A, "own.key", "d"); /* the same value causes no event */
     assert_int_equal(driver.out.list.count, 1);
 
     send_delete(B, "own.key");
@@ -339,7 +338,7 @@ TEST(disconnected_client_gets_no_notifications)
     assert_int_equal(out_count(&driver, OUTBOX_EVENT), 0);
 }
 
-/* Clients are told of the daemon's changes; the daemon is not. */
+/* The daemon's own changes cause events for clients, but no OUTBOX_KEY_CHANGED task for the daemon. */
 TEST(trackers_are_notified_of_changes_made_by_the_daemon)
 {
     struct cmap_changes changes;
@@ -452,7 +451,7 @@ TEST(statistics_are_polled_only_while_a_client_tracks_them)
     driver_time(&driver, 2499);
     assert_int_equal(driver.out.list.count, 0);
     driver_time(&driver, 2500);
-    assert_int_equal(driver.out.list.count, 1); /* changes of a whole family are not told */
+    assert_int_equal(driver.out.list.count, 1); /* a prefix tracker is not told of modified statistics */
     assert_int_equal(ipc_get_u64(event_is(0, A, 1, CMAP_ON_MODIFY, "stats.srp.a"), 336), 2);
     assert_int_equal(cmap_service_deadline_ms(service), 4000);
 
@@ -489,7 +488,7 @@ TEST(hasten_brings_the_next_statistics_poll_forward)
     assert_int_equal(cmap_service_deadline_ms(service), 3000);
     driver_time(&driver, 2000);
     cmap_service_hasten(service);
-    assert_int_equal(cmap_service_deadline_ms(service), 1520); /* at once */
+    assert_int_equal(cmap_service_deadline_ms(service), 1520); /* already due */
     driver_time(&driver, 2001);
     assert_int_equal(cmap_service_deadline_ms(service), 3501);
 }
@@ -511,7 +510,7 @@ TEST(truncated_requests_are_rejected)
             (void)out_answer(&driver, A, requests[id].answer_id, requests[id].answer, CS_ERROR_INVALID_PARAM);
             assert_int_equal(driver.out.list.count, 1);
         }
-        /* It claims more than has arrived, or less than it needs. */
+        /* The size in the header is more than has arrived, or less than the request needs. */
         request_begin(&driver, id, 400);
         request_send_part(&driver, A, 399);
         (void)out_answer(&driver, A, requests[id].answer_id, requests[id].answer, CS_ERROR_INVALID_PARAM);

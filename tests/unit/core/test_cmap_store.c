@@ -117,7 +117,7 @@ TEST(get_into_a_too_small_buffer_fails_but_reports_the_size)
     }
 }
 
-/* What `number` is after passing through a type of that many bytes. */
+/* Truncates `number` to `size` bytes. */
 static uint64_t narrow(uint64_t number, size_t size)
 {
     return size == 8 ? number : number & (((uint64_t)1 << (size * 8)) - 1);
@@ -154,7 +154,7 @@ TEST(signed_integer_types_are_sign_extended)
 {
     for (int t = CMAP_I8; t <= CMAP_U64; t++) {
         struct cmap_value value = CMAP_INTEGER((enum cmap_type)t, UINT64_MAX);
-        bool has_sign = t % 2 == 1 || t == CMAP_U64; /* 64 bits wide there is no room for another answer */
+        bool has_sign = t % 2 == 1 || t == CMAP_U64; /* UINT64_MAX also becomes -1 as an int64_t */
         assert_int_equal(cmap_value_signed(&value), has_sign ? -1 : (int64_t)narrow(UINT64_MAX, value.size));
     }
 }
@@ -217,7 +217,7 @@ TEST(key_names_of_invalid_length_or_characters_are_rejected)
                     strchr("._-/:", c) != NULL;
         assert_int_equal(set(text, CMAP_U8, "x", 1), good ? CS_ERROR_OK : CS_ERROR_NAME_TOO_LONG);
     }
-    /* the value is looked at first, the name only when the key is made */
+    /* The value is validated first. The name is validated only when a key is created. */
     assert_int_equal(set("a b", CMAP_U8, "x", 2), CS_ERROR_INVALID_PARAM);
     assert_int_equal(cmap_client_delete(&store, "a b", &changes), CS_ERROR_NOT_EXIST);
     assert_int_equal(cmap_client_adjust(&store, "a b", 1, &changes), CS_ERROR_NOT_EXIST);
@@ -378,7 +378,7 @@ TEST(handle_is_valid_only_for_the_client_that_created_it)
     assert_int_equal(cmap_tracker_remove(&store, &one, tracker, &cookie), CS_ERROR_OK);
     assert_int_equal(cookie, 7);
     assert_int_equal(cmap_tracker_remove(&store, &one, tracker, &cookie), CS_ERROR_BAD_HANDLE);
-    /* a number is never used again */
+    /* A handle is never reused. */
     assert_int_equal(cmap_iterator_add(&store, &one, "", &cookie), CS_ERROR_OK);
     assert_int_not_equal(cookie, iterator);
     assert_int_not_equal(cookie, tracker);
@@ -484,7 +484,7 @@ TEST(failed_or_no_op_writes_notify_no_tracker)
     assert_int_equal(changes.count, 1);
     assert_int_equal(cmap_tracker_add(&store, &one, "key", 16, 1, &handle), CS_ERROR_INVALID_PARAM);
     assert_int_equal(cmap_tracker_add(&store, &one, "key", 0x80000001, 1, &handle), CS_ERROR_INVALID_PARAM);
-    /* a tracker that was removed is told nothing */
+    /* A tracker that was removed gets no notification. */
     cmap_client_fini(&store, &one);
     set_text("key", "z");
     assert_int_equal(changes.count, 1);

@@ -13,7 +13,7 @@ static struct cmap_store live;
 static struct cmap_changes changes;
 static struct cmap_client client;
 
-/* A configuration of two nodes; `totem`, `one` and `two` go into these sections. */
+/* Returns a two-node configuration, with extra lines for the totem section, each node, and the top level. */
 static const char *conf(const char *totem, const char *one, const char *two, const char *rest)
 {
     static char text[4096];
@@ -180,7 +180,7 @@ TEST(reload_rejects_address_changes_and_invalid_files)
     assert_string_equal(live_text("logging.debug"), "");
 }
 
-/* What a start refuses. */
+/* A reload must refuse the same conflicts as a start does. */
 TEST(reload_rejects_conflicting_quorum_options)
 {
     load_bad(conf("", ONE, TWO, "quorum {\ntwo_node: 1\ndevice {\nmodel: net\nvotes: 1\n}\n}\n"),
@@ -190,7 +190,7 @@ TEST(reload_rejects_conflicting_quorum_options)
              "quorum.device.votes has no default");
     load_bad(conf("", ONE, TWO "quorum_votes: 2\n", "quorum {\ndevice {\nmodel: net\n}\n}\n"),
              "quorum.device.votes has no default");
-    /* It is not in the file any more, but in effect until the next start. */
+    /* auto_tie_breaker is gone from the file, but stays in effect until a restart, so it still conflicts. */
     tear_down(state);
     start(conf("", ONE, TWO, "quorum {\nauto_tie_breaker: 1\n}\n"));
     load_bad(conf("", ONE, TWO, "quorum {\ndevice {\nmodel: net\nvotes: 1\n}\n}\n"),
@@ -235,7 +235,8 @@ TEST(options_that_need_a_restart_are_not_applied_by_a_reload)
                    "auto_tie_breaker_node: 2\nexpected_votes_tracking: 1\n}\n"),
               7);
     assert_int_equal(next.config.link_mode, CORE_LINK_PASSIVE);
-    assert_string_equal(live_text("totem.link_mode"), ""); /* keys show what is in effect */
+    /* Cmap shows the value in effect, not the file's. */
+    assert_string_equal(live_text("totem.link_mode"), "");
     votequorum_config_read(&quorum, &live);
     assert_false(quorum.wait_for_all || quorum.last_man_standing);
     assert_int_equal(quorum.last_man_standing_window_ms, 10000);

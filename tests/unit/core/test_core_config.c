@@ -149,7 +149,8 @@ TEST(section_with_too_many_keys_is_rejected)
 TEST(keys_inside_an_invalid_section_are_skipped)
 {
     assert_int_equal(load("{\ntoken: x\na {\nb }\n}\nown {\nkey: 1\n}\n"), Q_ERR_INVALID);
-    assert_int_equal(loaded.report.error_count, 2); /* the name, and "b }", which is taken for the end of a */
+    /* The errors are the missing section name, and "b }", which is treated as the end of section a. */
+    assert_int_equal(loaded.report.error_count, 2);
     assert_string_equal(cmap_store_text(&loaded.map.keys, "own.key"), "1");
     assert_null(cmap_store_text(&loaded.map.keys, "token"));
 }
@@ -167,7 +168,7 @@ TEST(invalid_value_is_reported_with_file_and_line)
     load_bad("totem {\nversion: 2\n}\nsystem {\nstate_dir: /missing\n}\n" NODES,
              "system.state_dir /missing cannot be entered: No such file or directory");
     assert_int_equal(conf_report_exit_status(&loaded.report), 16);
-    /* all that is wrong, not only the first */
+    /* All errors are reported, not only the first. */
     assert_int_equal(load("totem {\nversion: 1\ntoken: 5\nlink_mode: x\n}\n" NODES), Q_ERR_INVALID);
     assert_int_equal(loaded.report.error_count, 3);
 }
@@ -191,8 +192,7 @@ TEST(host_names_are_resolved_only_when_needed)
 {
     load_good("totem {\nversion: 2\n}\n" NODES);
     assert_int_equal(loaded.rounds, 1);
-    /* neither named n1 nor 10.4.0.1: by what its name resolves to, after the host's own addresses were asked
-     * for names */
+    /* No node is named n1 or has the address 10.4.0.1, so the local node is found by resolving the names. */
     load_good("totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\nnode {\nring0_addr: n2\n}\nnode {\nname: "
               "fd04:0::1\n"
               "ring0_addr: 10.4.0.7\n}\n}\n");
@@ -338,7 +338,7 @@ TEST(derived_values_are_published_as_cmap_keys)
     expect_number("totem.interface.0.mcastport", CMAP_U16, 5405);
     assert_string_equal(cmap_store_text(&loaded.map.keys, "totem.interface.0.mcastaddr"), "239.192.2.226");
     assert_string_equal(cmap_store_text(&loaded.map.keys, "totem.interface.0.bindnetaddr"), "10.4.0.1");
-    /* two sections of nothing but an address count as four nodes */
+    /* For the token timeout, two node sections that have only an address count as four nodes. */
     expect_number("runtime.config.totem.token", CMAP_U32, 4300);
 }
 
@@ -359,7 +359,9 @@ TEST(nodelist_with_too_many_nodes_is_rejected)
     }
 }
 
-/* What the upstream daemon published for these keys, set one after the other with corosync-cmapctl. */
+/*
+ * The expected values are what upstream's daemon published after these keys were set with corosync-cmapctl.
+ */
 TEST(derived_timeouts_match_upstream)
 {
     static const struct {
@@ -435,7 +437,7 @@ TEST(timeouts_changed_at_run_time_are_applied_only_if_valid)
     cmap_store_set_number(keys, "totem.token", CMAP_U32, 2000, NULL);
     assert_int_equal(totem_config_update(&settings, keys, 2, report), Q_OK);
     assert_int_equal(settings.consensus_ms, 2400);
-    /* of another type: as if it were not there */
+    /* A value of the wrong type is treated as unset. */
     cmap_store_set_text(keys, "totem.token", "5000", NULL);
     assert_int_equal(totem_config_update(&settings, keys, 2, report), Q_OK);
     assert_int_equal(settings.token_ms, 3000);

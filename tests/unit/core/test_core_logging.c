@@ -85,7 +85,7 @@ TEST_WITH(logging_to_a_full_pipe_drops_lines_instead_of_blocking, NULL, NULL)
     }
     assert_true(lines > LOG_WRITER_MAX / 2 / sizeof(line));
     assert_true(lines < count);
-    assert_true(told <= 2); /* nothing may follow by which it could be told */
+    assert_true(told <= 2); /* may be 0, since the notice needs a later line to go with */
     fclose(reader);
     log_writer_stop();
 }
@@ -111,7 +111,7 @@ TEST(stopping_the_writer_flushes_all_lines)
 
 /* ---- routes ---- */
 
-/* Everything to a.log from info up, CPG to b.log from debug up, without time. */
+/* Logs to a.log from level info up, and CPG to b.log from level debug up, without timestamps. */
 static void open_log(void)
 {
     static char a_path[128], b_path[128];

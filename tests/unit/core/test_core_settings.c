@@ -13,7 +13,7 @@
 
 static struct core_settings settings;
 
-/* Words separated by blanks. */
+/* Parses a command line whose arguments are separated by blanks. */
 static enum q_err parse(const char *line)
 {
     static char copy[512];

@@ -27,7 +27,7 @@ TEST(all_members_see_joins_and_leaves_in_the_same_order)
     cluster_connect(cluster, 2, 0, 20);
     cluster_connect(cluster, 2, 1, 21);
     cluster_ask_join(cluster, 1, 0, "g", 0);
-    SAID(cluster, 1, 0, "answer 0: 1\n"); /* at once */
+    SAID(cluster, 1, 0, "answer 0: 1\n"); /* answered before the join is delivered */
     cluster_ask_join(cluster, 2, 0, "g", 0);
     cluster_ask_join(cluster, 2, 1, "other", 0);
     SAID(cluster, 2, 0, "answer 0: 1\n");
@@ -45,7 +45,7 @@ TEST(all_members_see_joins_and_leaves_in_the_same_order)
 
     cluster_gone(cluster, 2, 0);
     cluster_ask_members(cluster, 1, 0, "g");
-    SAID(cluster, 1, 0, "answer 3: 1 2:20\n"); /* not before the ring says so */
+    SAID(cluster, 1, 0, "answer 3: 1 2:20\n"); /* still a member until the leave is delivered */
     cluster_deliver(cluster);
     cluster_ask_members(cluster, 1, 0, "g");
     SAID(cluster, 1, 0, "answer 3: 1\n");
@@ -106,13 +106,13 @@ TEST(process_cannot_join_the_same_group_twice)
     cluster_connect(cluster, 1, 1, 10);
     cluster_ask_join(cluster, 1, 1, "g", 0);
     SAID(cluster, 1, 1, "answer 0: 14\n");
-    /* Not even while the first one is leaving, whatever the reason. */
+    /* The second join also fails while the leave of the first connection is still undelivered. */
     cluster_gone(cluster, 1, 0);
     cluster_ask_join(cluster, 1, 1, "g", 0);
     SAID(cluster, 1, 1, "answer 0: 6\n");
     cluster_deliver(cluster);
     cluster_ask_join(cluster, 1, 1, "g", 0);
-    cluster_gone(cluster, 1, 1); /* before the ring has said that it is in */
+    cluster_gone(cluster, 1, 1); /* disconnect before the join is delivered */
     cluster_connect(cluster, 1, 0, 10);
     cluster_ask_join(cluster, 1, 0, "g", 0);
     SAID(cluster, 1, 0, "answer 0: 6\n");
@@ -120,7 +120,7 @@ TEST(process_cannot_join_the_same_group_twice)
     cluster_ask_join(cluster, 1, 0, "g", 0);
     cluster_deliver(cluster);
     SAID(cluster, 1, 0, "answer 0: 1\nchange: 1:10 joined 1:10/1\n");
-    /* The same number on another node is another process. */
+    /* The same PID on another node is a different process. */
     cluster_connect(cluster, 2, 0, 10);
     cluster_ask_join(cluster, 2, 0, "g", 0);
     cluster_deliver(cluster);
@@ -134,7 +134,7 @@ TEST(group_names_are_compared_as_raw_bytes)
     uint8_t bytes[168] = {0};
 
     ipc_put_u32(bytes, 8, sizeof(bytes));
-    ipc_put_u32(bytes, 16, 4); /* as Pacemaker does, with the terminator */
+    ipc_put_u32(bytes, 16, 4); /* the length includes the NUL, as with Pacemaker */
     memcpy(bytes + 24, "cib", 4);
     ipc_put_u32(bytes, 152, 10);
     cluster_connect(cluster, 1, 0, 10);
@@ -222,7 +222,7 @@ TEST(membership_change_interrupts_a_fragmented_message)
     cluster_fragment(cluster, 1, 0, 1, 6, "ab");
     cluster_deliver(cluster);
     cluster_hush(cluster);
-    /* This one is on its way when the change comes. */
+    /* The second fragment is still undelivered when node 2's clients ask to join. */
     cluster_connect(cluster, 2, 0, 20);
     cluster_ask_join(cluster, 2, 0, "g", 0);
     cluster_fragment(cluster, 1, 0, 2, 6, "cd");
@@ -267,14 +267,14 @@ TEST(fragments_of_wrong_order_type_or_length_are_rejected)
     struct cluster *cluster = two_nodes();
 
     cluster_join(cluster, 1, 0, 10, "g");
-    cluster_fragment(cluster, 1, 0, 2, 4, "ab"); /* no first */
+    cluster_fragment(cluster, 1, 0, 2, 4, "ab"); /* no first fragment yet */
     cluster_fragment(cluster, 1, 0, 1, 1, "ab"); /* longer than the whole */
     cluster_fragment(cluster, 1, 0, 0, 4, "ab"); /* no such type */
     cluster_fragment(cluster, 1, 0, 4, 4, "ab");
     cluster_fragment(cluster, 1, 0, 1, 4, "ab");  /* good */
-    cluster_fragment(cluster, 1, 0, 2, 5, "ab");  /* of another message */
-    cluster_fragment(cluster, 1, 0, 2, 4, "abc"); /* too much */
-    cluster_fragment(cluster, 1, 0, 3, 4, "a");   /* too little, and the end of it */
+    cluster_fragment(cluster, 1, 0, 2, 5, "ab");  /* a different total size */
+    cluster_fragment(cluster, 1, 0, 2, 4, "abc"); /* exceeds the total size */
+    cluster_fragment(cluster, 1, 0, 3, 4, "a");   /* a last fragment that falls short */
     cluster_fragment(cluster, 1, 0, 3, 4, "ab");
     SAID(cluster, 1, 0,
          "answer 18: 7\nanswer 18: 7\nanswer 18: 7\nanswer 18: 7\nanswer 18: 1\nanswer 18: 7\nanswer 18: 7\n"
@@ -346,7 +346,7 @@ TEST(iteration_returns_a_snapshot_of_the_groups)
     cluster_ask_handle(cluster, 1, 2, 7, 3);
     cluster_ask_handle(cluster, 1, 2, 7, 3);
     cluster_ask_handle(cluster, 1, 2, 6, 3);
-    cluster_ask_handle(cluster, 1, 0, 6, 1); /* somebody else's */
+    cluster_ask_handle(cluster, 1, 0, 6, 1); /* another client's handle */
     SAID(cluster, 1, 2, "answer 10: 1 b 1:10\nanswer 10: 27\nanswer 11: 1\nanswer 11: 2\nanswer 10: 2\n");
     SAID(cluster, 1, 0, "answer 10: 2\n");
     cluster_ask_iteration(cluster, 1, 2, 4, "");
@@ -389,7 +389,7 @@ TEST(zero_copy_buffers_are_refused_and_their_files_removed)
         cluster_request(cluster, 1, 0, bytes, sizeof(bytes));
         SAID(cluster, 1, 0, "answer 0: 19\n");
     }
-    memset(bytes + 24, 'x', 128); /* without end */
+    memset(bytes + 24, 'x', 128); /* no terminator */
     memcpy(bytes + 24, good, strlen(good));
     cluster_request(cluster, 1, 0, bytes, sizeof(bytes));
     SAID(cluster, 1, 0, "answer 0: 19\n");
@@ -413,9 +413,9 @@ TEST(requests_that_are_too_short_are_refused)
     cluster_connect(cluster, 1, 0, 10);
     for (size_t i = 0; i < ARRAY_COUNT(short_ones); i++) {
         ipc_put_u32(bytes, 0, short_ones[i].id);
-        ipc_put_u32(bytes, 8, short_ones[i].size); /* it says so itself */
+        ipc_put_u32(bytes, 8, short_ones[i].size); /* the header states a size that is too small */
         cluster_request(cluster, 1, 0, bytes, sizeof(bytes));
-        ipc_put_u32(bytes, 8, sizeof(bytes)); /* more than came */
+        ipc_put_u32(bytes, 8, sizeof(bytes)); /* the header states more than arrives */
         cluster_request(cluster, 1, 0, bytes, short_ones[i].size);
         (void)snprintf(said, sizeof(said), "answer %u: 7\nanswer %u: 7\n", short_ones[i].answer,
                        short_ones[i].answer);
@@ -444,7 +444,7 @@ TEST(message_shorter_than_its_declared_length_is_dropped)
     cluster_request(cluster, 1, 0, bytes, sizeof(bytes));
     cluster_deliver(cluster);
     SAID(cluster, 1, 0, "");
-    /* One line, and the others counted in the next. */
+    /* Only the first bad message is logged. The next log line says how many were suppressed. */
     assert_string_equal(cluster_notes(cluster, 1), "message from a client with a wrong length: ignored\n");
     cluster->now_ms += 10000;
     cluster_request(cluster, 1, 0, bytes, sizeof(bytes));

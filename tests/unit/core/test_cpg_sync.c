@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What happens to process groups when nodes come and go. */
+/* Tests what happens to process groups when nodes come and go. */
 #include "tests/unit/core/support/cpg_cluster.h"
 
 #include <stdio.h>
@@ -22,7 +22,7 @@ static struct cluster *nodes_up(uint32_t count)
     return cluster;
 }
 
-/* 1, 2 and 3 together, a process of each in the group g. */
+/* Returns a ring of nodes 1, 2 and 3, each with one process in the group "g". */
 static struct cluster *three_together(void)
 {
     struct cluster *cluster = nodes_up(3);
@@ -48,7 +48,7 @@ TEST(merging_nodes_exchange_their_group_members)
     SAID(cluster, 1, 0, "change: 1:10 2:20 2:21 joined 2:20/4 2:21/4\nring 1: 1 2\n");
     SAID(cluster, 2, 0, "change: 1:10 2:20 2:21 joined 1:10/4\nring 1: 1 2\n");
     SAID(cluster, 2, 2, "ring 1: 1 2\n"); /* nothing new in its group */
-    SAID(cluster, 1, 1, "ring 1: 1 2\n"); /* in none */
+    SAID(cluster, 1, 1, "ring 1: 1 2\n"); /* this client is in no group */
     cluster_ask_members(cluster, 1, 1, "other");
     SAID(cluster, 1, 1, "answer 3: 1 2:22\n");
     cluster_free(cluster);
@@ -129,10 +129,10 @@ TEST(aborted_ring_change_is_not_reported_to_clients)
     cluster_process(cluster, MEMBERS(1, 2));
     cluster_abort(cluster, MEMBERS(1, 2));
     SAID(cluster, 1, 0, "");
-    /* Even before the others have sent anything. */
+    /* The same holds for an abort before any node has sent its lists. */
     cluster_init_ring(cluster, MEMBERS(1, 2));
     cluster_abort(cluster, MEMBERS(1, 2));
-    /* 3 is back, but was out of the ring in between: its knowledge may be outdated. */
+    /* Node 3 is back, but has missed a ring, so its process is reported as leaving and joining again. */
     RING(cluster, 1, 2, 3);
     SAID(cluster, 1, 0,
          "change: 1:10 2:20 left 3:30/3\nchange: 1:10 2:20 3:30 joined 3:30/4\nring 1: 1 2 3\n");
@@ -149,7 +149,7 @@ TEST(node_restarted_during_an_aborted_ring_change_loses_its_group_members)
     cluster_start(cluster, 2);
     cluster_init_ring(cluster, MEMBERS(1, 2, 3));
     cluster_abort(cluster, MEMBERS(1, 2, 3));
-    RING(cluster, 1, 2, 3); /* all come from that ring */
+    RING(cluster, 1, 2, 3); /* node 2 no longer counts as new in this ring */
     SAID(cluster, 1, 0, "change: 1:10 3:30 left 2:20/3\nring 1: 1 2 3\n");
     SAID(cluster, 3, 0, "change: 1:10 3:30 left 2:20/3\nring 1: 1 2 3\n");
     cluster_free(cluster);
@@ -202,13 +202,13 @@ TEST(ring_change_interrupts_a_fragmented_message)
     cluster_join(cluster, 2, 0, 20, "g");
     cluster_fragment(cluster, 1, 0, 1, 6, "ab");
     cluster_deliver(cluster);
-    cluster_fragment(cluster, 1, 0, 2, 6, "cd"); /* on its way when the others come */
+    cluster_fragment(cluster, 1, 0, 2, 6, "cd"); /* still undelivered when the rings merge */
     cluster_hush(cluster);
     RING(cluster, 1, 2);
     cluster_fragment(cluster, 1, 0, 3, 6, "ef");
     SAID(cluster, 1, 0, "change: 1:10 2:20 joined 2:20/4\nring 1: 1 2\npiece 1:10 2 2/6 cd\nanswer 18: 16\n");
-    SAID(cluster, 2, 0,
-         "change: 1:10 2:20 joined 1:10/4\nring 1: 1 2\n"); /* nothing of what it has no beginning of */
+    /* Node 2 has missed the first fragment, so its client does not get the second. */
+    SAID(cluster, 2, 0, "change: 1:10 2:20 joined 1:10/4\nring 1: 1 2\n");
     cluster_fragment(cluster, 1, 0, 1, 4, "ab");
     cluster_fragment(cluster, 1, 0, 3, 4, "cd");
     cluster_deliver(cluster);
@@ -290,7 +290,7 @@ static void make_down_list(struct peer_message *message, uint32_t count)
     put(message, 24, count);
 }
 
-/* 1 is ours, 2 is simulated. */
+/* Starts node 1. The test plays node 2, which sends messages in this byte order. */
 static struct cluster *with_peer(enum totem_order order, struct peer_message *message)
 {
     struct cluster *cluster = nodes_up(1);
@@ -302,7 +302,7 @@ static struct cluster *with_peer(enum totem_order order, struct peer_message *me
 
 static void hear(struct cluster *cluster, const struct peer_message *message)
 {
-    /* Exactly as long, so that a sanitizer notices any read beyond it. */
+    /* Copy to a block of the exact size, so that a sanitizer catches any overread. */
     uint8_t *copy = malloc(message->size > 0 ? message->size : 1);
 
     assert_non_null(copy);
@@ -369,7 +369,7 @@ TEST(members_missing_from_the_join_list_of_their_node_are_removed)
     make_list(&message, "g", 20, 3);
     meet(cluster, &message);
     cluster_hush(cluster);
-    /* It joins this time: so the test simulates a node that was started. */
+    /* Node 2 must count as coming from the same ring, so start a real node for cluster_init_ring() only. */
     cluster_start(cluster, 2);
     cluster->nodes[2].ring = cluster->nodes[1].ring;
     cluster_init_ring(cluster, MEMBERS(1, 2));
@@ -389,23 +389,23 @@ TEST(only_the_last_join_list_received_during_sync_is_used)
 
     cluster_join(cluster, 1, 0, 10, "g");
     make_list(&message, "g", 70, 1);
-    hear(cluster, &message); /* of no ring */
+    hear(cluster, &message); /* outside a synchronisation */
     cluster_init_ring(cluster, MEMBERS(1, 2));
     hear(cluster, &message);
     cluster_abort(cluster, MEMBERS(1, 2));
     make_list(&message, "g", 71, 1);
-    hear(cluster, &message); /* too late */
+    hear(cluster, &message); /* after the abort */
     cluster_init_ring(cluster, MEMBERS(1, 2));
     make_list(&message, "g", 72, 1);
     hear(cluster, &message);
     make_list(&message, "g", 20, 2);
     hear(cluster, &message);
-    cluster_deliver_raw(cluster, 1, 3, message.bytes, message.size); /* no member */
+    cluster_deliver_raw(cluster, 1, 3, message.bytes, message.size); /* from a non-member */
     cluster_process(cluster, MEMBERS(1, 2));
     cluster_activate(cluster, MEMBERS(1, 2));
     SAID(cluster, 1, 0, "change: 1:10 2:20 2:21 joined 2:20/4 2:21/4\nring 1: 1 2\n");
     make_list(&message, "g", 90, 1);
-    hear(cluster, &message); /* after it */
+    hear(cluster, &message); /* after the synchronisation */
     cluster_ask_members(cluster, 1, 0, "g");
     SAID(cluster, 1, 0, "answer 3: 1 1:10 2:20 2:21\n");
     cluster_free(cluster);
@@ -421,7 +421,7 @@ TEST(sent_member_lists_match_the_wire_format)
     cluster_join(cluster, 1, 1, 11, "b");
     cluster_init_ring(cluster, MEMBERS(1, 2));
     node->syncing = true;
-    /* So that the bus keeps them. */
+    /* The node is synchronising, so this client's leave message stays in the queue. */
     cluster_gone(cluster, 1, 1);
     assert_int_equal(node->queue_count, 1);
     {
@@ -437,14 +437,14 @@ TEST(sent_member_lists_match_the_wire_format)
         bytes = outbox_head_of(&out, outbox_at(&out, 0));
         assert_int_equal(ipc_get_u32(bytes, 0), 0x20005);
         assert_int_equal(ipc_get_u32(bytes, 8), 1568);
-        assert_int_equal(ipc_get_u32(bytes, 16), 1); /* members before */
+        assert_int_equal(ipc_get_u32(bytes, 16), 1); /* the number of members in the old ring */
         assert_int_equal(ipc_get_u32(bytes, 24), 0);
         assert_int_equal(outbox_at(&out, 1)->head_size, 24 + 2 * 144);
         bytes = outbox_head_of(&out, outbox_at(&out, 1));
         assert_int_equal(ipc_get_u32(bytes, 0), 0x20002);
         assert_int_equal(ipc_get_u32(bytes, 8), 24 + 2 * 144);
         assert_int_equal(ipc_get_u32(bytes, 16), 0);
-        assert_int_equal(ipc_get_u32(bytes, 24), 11); /* still is one */
+        assert_int_equal(ipc_get_u32(bytes, 24), 11); /* its leave has not been delivered yet */
         assert_int_equal(ipc_get_u32(bytes, 32), 1);
         assert_memory_equal(bytes + 40, "b\0\0", 3);
         assert_int_equal(ipc_get_u32(bytes, 168), 10);
@@ -507,7 +507,7 @@ TEST(malformed_peer_messages_are_ignored)
                 hear(cluster, &message);
         }
     }
-    /* Inside of them. */
+    /* Now corrupt single fields in messages of the right size. */
     message = kinds[0];
     put(&message, 16, 129);
     hear(cluster, &message);
@@ -537,7 +537,7 @@ TEST(malformed_peer_messages_are_ignored)
     SAID(cluster, 1, 0, "");
     cluster_ask_members(cluster, 1, 0, "g");
     SAID(cluster, 1, 0, "answer 3: 1 1:10 2:20\n");
-    /* One line for all of that. */
+    /* The rate limit lets only the first of these errors into the log. */
     assert_string_equal(cluster_notes(cluster, 1), "node 2: bad cpg message: invalid input: ignored\n");
     cluster_free(cluster);
 }
@@ -551,10 +551,10 @@ TEST(forged_joins_and_leaves_are_ignored)
     meet(cluster, NULL);
     cluster_hush(cluster);
     make_process(&message, 0, "g", 30, 1);
-    cluster_deliver_raw(cluster, 1, 3, message.bytes, message.size); /* no member */
-    cluster_deliver_raw(cluster, 1, 1, message.bytes, message.size); /* as if we had a process 30 */
+    cluster_deliver_raw(cluster, 1, 3, message.bytes, message.size); /* from a non-member */
+    cluster_deliver_raw(cluster, 1, 1, message.bytes, message.size); /* no local process has this PID */
     make_process(&message, 1, "g", 10, 5);
-    cluster_deliver_raw(cluster, 1, 1, message.bytes, message.size); /* nobody has asked for it */
+    cluster_deliver_raw(cluster, 1, 1, message.bytes, message.size); /* the client has not asked to leave */
     SAID(cluster, 1, 0, "");
     cluster_free(cluster);
 }
@@ -566,7 +566,7 @@ TEST(joins_beyond_the_per_node_member_limit_are_ignored)
 
     cluster_connect(cluster, 1, 0, 10);
     meet(cluster, NULL);
-    cluster->unchecked = true; /* so many times it takes too long */
+    cluster->unchecked = true; /* cpg_check() after each join would be too slow */
     for (uint32_t pid = 1; pid <= CPG_NODE_MEMBERS_MAX + 1; pid++) {
         char group[16];
 
@@ -596,7 +596,7 @@ TEST(change_of_more_than_128_members_is_split_into_several_events)
     assert_non_null(strstr(said, " joined 2:1/4 "));
     assert_non_null(strstr(said, "3:28/4\nchange: 1:10 2:1 "));
     assert_non_null(strstr(said, " joined 3:29/4 "));
-    assert_null(strstr(said, " 3:28 ")); /* as a member, there is room for 128 */
+    assert_null(strstr(said, " 3:28 ")); /* the list of members is cut off at 128 */
     RING(cluster, 1);
     said = cluster_said(cluster, 1, 0);
     assert_non_null(strstr(said, "change: 1:10 left 2:1/3 "));
@@ -604,7 +604,7 @@ TEST(change_of_more_than_128_members_is_split_into_several_events)
     cluster_free(cluster);
 }
 
-/* Only a forged message can name so many. */
+/* Only a forged message can cause a ring of more than 128 nodes. */
 TEST(ring_event_is_truncated_to_128_nodes)
 {
     struct cluster *cluster = nodes_up(1);
@@ -620,7 +620,7 @@ TEST(ring_event_is_truncated_to_128_nodes)
     cluster_free(cluster);
 }
 
-/* ---- anything in any order ----------------------------------------------------------------------------- */
+/* ---- random sequences of events ---- */
 
 #define RANDOM_NODES 4
 #define RANDOM_CLIENTS 3
@@ -632,7 +632,7 @@ static uint32_t next_random(uint32_t *seed)
     return *seed >> 16;
 }
 
-/* Random rings, all nodes in one of them; some are interrupted. */
+/* Divides the running nodes into up to three random rings. Some rings form only after an aborted attempt. */
 static void shuffle(struct cluster *cluster, uint32_t *seed)
 {
     uint32_t side_of[RANDOM_NODES + 1];
@@ -698,11 +698,11 @@ static void act(struct cluster *cluster, uint32_t *seed, uint32_t id, uint32_t c
     }
 }
 
-/* All nodes of a ring have the same members of all groups. */
+/* Asserts that the nodes of each ring agree on the members of every group. */
 static void compare(struct cluster *cluster)
 {
     static const char *const groups[] = {"", "g", "h"};
-    uint32_t last = CLUSTER_CLIENTS_MAX - 1; /* a client only for this */
+    uint32_t last = CLUSTER_CLIENTS_MAX - 1; /* a client slot that is reserved for these queries */
 
     cluster_deliver(cluster);
     for (uint32_t id = 1; id <= RANDOM_NODES; id++)

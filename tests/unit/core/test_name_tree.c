@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The tree compared with a plain array that is searched from front to back, over a long fixed sequence of
- * additions and removals; and that it stays balanced.
+ * Checks the tree against a linear search over many additions and removals, and checks that it stays
+ * balanced.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What clients of the service quorum are told: models, trackers, views, and who has joined and left
- * (docs/spec/corosync-ipc.md section 7, votequorum.md 6.3), read at the offsets of section 4.
+ * Tests the answers and events of the quorum service: API models, tracking, views, and the lists of joined
+ * and left nodes. See docs/spec/corosync-ipc.md sections 4 and 7, and votequorum.md section 6.3.
  */
 #include <stdio.h>
 #include <string.h>
@@ -11,8 +11,8 @@
 #include "tests/unit/core/support/service_driver.h"
 #include "tests/unit/support/unit.h"
 
-#define OLD 70 /* a client of model 0 */
-#define NEW 71 /* of model 1 */
+#define OLD 70 /* the connection of a client with API model 0 */
+#define NEW 71 /* the connection of a client with API model 1 */
 
 static struct quorum *quorum;
 static struct service_driver driver;
@@ -58,7 +58,7 @@ __attribute__((format(printf, 1, 2))) static void tell(const char *format, ...)
     va_end(args);
 }
 
-/* The offset behind the nodes. */
+/* Appends `count` node IDs from offset `at` to the text, and returns the offset after them. */
 static size_t tell_nodes(const char *name, const uint8_t *bytes, size_t at, uint32_t count)
 {
     tell(" %s%s", name, count == 0 ? "none" : "");
@@ -90,7 +90,7 @@ static void tell_event(const uint8_t *bytes, size_t size)
     assert_int_equal(ipc_get_u32(bytes, end), 0);
 }
 
-/* What clients were told in the last step. */
+/* Returns the answers and events of the last step as text. */
 static const char *told(void)
 {
     text[0] = '\0';
@@ -119,7 +119,7 @@ static const char *ask(uint64_t conn, enum quorum_request_type type, uint32_t pa
     return told();
 }
 
-/* Sets of ids as digits: "123". */
+/* Builds a node set from a string of one-digit IDs, such as "123". */
 static void read_set(struct node_set *set, const char *digits)
 {
     node_set_init(set);
@@ -232,7 +232,7 @@ TEST(quickly_restarted_node_is_reported_as_both_left_and_joined)
 TEST(node_lost_in_an_aborted_ring_is_reported_with_the_next_ring)
 {
     start_model_1();
-    init(9, "12", "12"); /* given up: 3 was lost, and has come back unseen */
+    init(9, "12", "12"); /* this ring without node 3 is never activated */
     init(13, "123", "123");
     assert_string_equal(activate(), "71: nodelist ring 1.13 members 1,2,3 joined 3 left 3");
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Requests to the services quorum and votequorum that are cut off at every length, claim more than has
- * arrived, or have names that do not end; and the ids and sizes of all answers (docs/spec/corosync-ipc.md
- * sections 4, 7 and 8).
+ * Tests requests to the quorum and votequorum services that are truncated, state a wrong size, or have
+ * unterminated names. Also checks the ID and size of each answer (docs/spec/corosync-ipc.md sections 4, 7,
+ * 8).
  */
 #include <string.h>
 
@@ -61,8 +61,10 @@ static int tear_down(void **state)
 
 FIXTURE(set_up, tear_down);
 
-/* `whole`: what all that is needed takes. The size in the header is that of what arrives, or of what
- * should. */
+/*
+ * Asserts that the request is refused at every length below `whole`, whether its header states the actual or
+ * the full size. Then sends it at its full length.
+ */
 static void refuse_every_length_below(size_t whole)
 {
     for (size_t size = IPC_REQUEST_SIZE; size < whole; size++)
@@ -122,7 +124,7 @@ TEST(unterminated_device_names_are_rejected)
     driver.service = votequorum;
     driver.step = step_votequorum;
     for (int32_t id = VOTEQUORUM_REGISTER; id <= VOTEQUORUM_MASTER_WINS; id++) {
-        request_begin(&driver, id, 528); /* the rest is rubbish without a zero */
+        request_begin(&driver, id, 528); /* the body is garbage without a NUL */
         request_send(&driver, CONN);
         (void)out_answer(&driver, CONN, 0, 24, CS_ERROR_INVALID_PARAM);
     }

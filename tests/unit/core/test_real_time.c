@@ -79,7 +79,7 @@ TEST(log_reports_that_both_real_time_and_nice_priority_were_denied)
 
 static const struct real_time_params params = {.priority = 1, .consequence = "it will be late"};
 
-/* In a child of the process that has asked. */
+/* Runs `is_good` in a child of this process, and exits with status 2 if it returns false. */
 static void check_child(bool (*is_good)(void))
 {
     int status = 0;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Memory is locked where the system permits it, by whichever right: tested in children that drop
- * privileges. */
+/* Tests when memory is locked, depending on limits and capabilities, in children that drop privileges. */
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,8 +50,9 @@ static long locked_kib(void)
     return kib;
 }
 
-/* The outcome under a limit that may not be raised: far above what this process uses, if such a limit can be
- * set. */
+/*
+ * Tries to lock memory in a child that has only this capability, and a finite RLIMIT_MEMLOCK of up to 1 GiB.
+ */
 static enum outcome lock_with(unsigned capability)
 {
     struct rlimit limit = {LIMIT, LIMIT}, present;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whole nodes: ring, synchronisation and services working together. Each also has its own tests. */
+/* Tests whole nodes, in which the ring, the synchronisation and the services work together. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@
 
 #define TOTEM "token: 1000\n"
 #define DEVICE "device {\nmodel: net\nvotes: 1\nnet {\nhost: h\n}\n}\n"
-#define RING_EVENT_QUORUM 6 /* of libquorum, model 1 */
+#define RING_EVENT_QUORUM 6 /* an event ID of libquorum's model 1 */
 #define RING_EVENT_NODELIST 7
 #define POLL_SIZE (296 - IPC_REQUEST_SIZE)
 #define REGISTER_SIZE (272 - IPC_REQUEST_SIZE)
@@ -205,8 +205,9 @@ static uint32_t poll_device(uint32_t id, uint64_t conn, bool casts)
     return stack_cluster_ask(&cluster, id, conn, VOTEQUORUM_POLL, body, sizeof(body));
 }
 
-/* The requirement after a LAN partition: once the device has answered for the new ring, its vote counts at
- * once, not only after the token's hold time. */
+/*
+ * After a partition, the device's vote for the new ring must count at once, not after the token's hold time.
+ */
 TEST(device_vote_gives_a_partition_quorum_without_delay)
 {
     uint64_t conn[3];
@@ -238,7 +239,7 @@ TEST(device_vote_gives_a_partition_quorum_without_delay)
     assert_false(quorate(2));
 }
 
-/* Node 1 of two, alone in its ring and quorate by its device; returns the device's connection. */
+/* Starts node 1 of two alone, quorate through its device's vote. Returns the device's connection. */
 static uint64_t live_on_vote(void)
 {
     uint64_t conn;
@@ -258,7 +259,8 @@ TEST(device_votes_queued_during_a_long_pause_are_not_counted)
     uint64_t conn = live_on_vote();
 
     cluster.now_us += 10000 * 1000;
-    for (int i = 0; i < 160; i++) { /* two heartbeats, until the device notices that its arbiter is silent */
+    /* Poll for two heartbeat intervals, which is how long a device may take to notice a silent arbiter. */
+    for (int i = 0; i < 160; i++) {
         assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
         assert_false(quorate(1));
         stack_cluster_run_ms(&cluster, 100);
@@ -312,7 +314,7 @@ TEST(member_addresses_are_published_in_cmap)
                         "r(0) ip(10.4.0.2) ");
 }
 
-/* The u64 with this name in the map chosen by the client. */
+/* Reads a u64 key through this cmap client, from the map that the client has selected. */
 static uint64_t got(uint32_t id, uint64_t conn, const char *name)
 {
     uint8_t body[288 - IPC_REQUEST_SIZE] = {0};
@@ -351,7 +353,7 @@ static void sleep_ms(uint32_t ms, uint64_t wall_ms)
     stack_cluster_step(&cluster, 1, &(struct stack_event){.type = STACK_EV_TIME, .wall_ms = wall_ms});
 }
 
-/* stats.schedmiss.N.*: 0: there is none. */
+/* Returns the value of stats.schedmiss.INDEX.timestamp, or 0 if no such pause was recorded. */
 static uint64_t end_of_sleep(unsigned index)
 {
     char name[64];
@@ -415,7 +417,10 @@ TEST(long_scheduling_pause_is_logged_and_recorded)
     assert_int_equal(end_of_sleep(1), 0);
 }
 
-/* An idle node wakes up no more often than its timeouts demand; shorter ones take effect at once. */
+/*
+ * An idle node sleeps as long as its timeouts allow, so a shorter timeout must also shorten the present
+ * sleep.
+ */
 TEST(lowering_the_token_timeout_causes_no_false_pause_warning)
 {
     uint32_t token = 10000;
@@ -460,7 +465,7 @@ TEST(setting_the_token_key_changes_the_timeout_if_valid)
     stack_get_ring(cluster.hosts[1].stack, &status);
     assert_int_equal(status.settings->token_ms, 2000);
     expect_key(1, "runtime.config.totem.token", CMAP_U32, 2000);
-    token = 1; /* cannot be */
+    token = 1; /* too small to be valid */
     set_key(1, conn, "totem.token", CMAP_U32, &token, sizeof(token));
     stack_get_ring(cluster.hosts[1].stack, &status);
     assert_int_equal(status.settings->token_ms, 2000);
@@ -481,7 +486,7 @@ TEST(raising_the_expected_votes_key_removes_quorum)
     assert_false(quorate(2));
 }
 
-/* Clients that track the key are told of the 1 and then of the 0. */
+/* The daemon resets the key, so a tracking client gets two events: for the value 1, and then for 0. */
 TEST(cancel_wait_for_all_works_while_a_client_tracks_the_key)
 {
     const char *key = "quorum.cancel_wait_for_all";
@@ -503,7 +508,9 @@ TEST(cancel_wait_for_all_works_while_a_client_tracks_the_key)
     assert_true(quorate(1));
 }
 
-/* The key belongs to the configuration, which is reloaded first: values set by clients are forgotten. */
+/*
+ * Setting the key makes votequorum reread its configuration, which discards the values that clients have set.
+ */
 TEST(cancelling_wait_for_all_resets_expected_votes_set_at_run_time)
 {
     const char *config = stack_cluster_config(3, TOTEM, "wait_for_all: 1\n");
@@ -588,7 +595,7 @@ TEST(non_root_clients_cannot_change_votes_or_configuration)
                              CS_ERROR_ACCESS,
                          requests[i].allowed);
     }
-    /* What the daemon itself has put into its map is only for root. */
+    /* Only root may change any of the keys that the daemon itself has created. */
     for (const char *name = cmap_store_next(stack_keys(cluster.hosts[1].stack), "", "", &value); name != NULL;
          name = cmap_store_next(stack_keys(cluster.hosts[1].stack), "", name, &value))
         if (!cmap_is_for_root(name))
@@ -622,7 +629,8 @@ TEST(reload_requested_on_one_node_is_applied_on_all)
 
     start_all(2, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CFG);
-    assert_int_equal(stack_cluster_ask(&cluster, 1, conn, 7, NULL, 0), 0); /* answered when it is done */
+    /* No answer until the reload is done. */
+    assert_int_equal(stack_cluster_ask(&cluster, 1, conn, 7, NULL, 0), 0);
     stack_cluster_run_ms(&cluster, 100);
     for (uint32_t id = 1; id <= 2; id++) {
         assert_int_equal(cluster.hosts[id].reloads, 1);

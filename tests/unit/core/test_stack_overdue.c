@@ -10,7 +10,7 @@
 #include "tests/unit/support/unit.h"
 
 #define DEVICE "device {\nmodel: net\nvotes: 1\nsync_timeout: 60000\nnet {\nhost: h\n}\n}\n"
-#define EVENT_QUORUM 3 /* of libquorum and of libvotequorum */
+#define EVENT_QUORUM 3 /* the same event ID in libquorum and libvotequorum */
 #define WARNING "no ring was completed"
 
 static struct stack_cluster cluster;
@@ -68,7 +68,8 @@ static void expect_quorate(bool expected)
     assert_int_equal(was_told_quorate(quorum_conn), expected);
     assert_int_equal(was_told_quorate(votequorum_conn), expected);
     info = stack_cluster_request(&cluster, 2, votequorum_conn, VOTEQUORUM_GET_INFO, own, sizeof(own));
-    if (expected && ring_of(2).synchronising) /* this answer follows the count, and may be "no" earlier */
+    /* During a synchronisation, GET_INFO shows the running count of votes, and so may already lack quorum. */
+    if (expected && ring_of(2).synchronising)
         return;
     assert_int_equal((stack_message_u32(info, 52) & VOTEQUORUM_INFO_IS_QUORATE) != 0, expected);
 }
@@ -137,7 +138,7 @@ TEST(suspending_quorum_does_not_restart_wait_for_all)
     expect_quorate(true);
 }
 
-/* The node's device votes for the present ring. */
+/* Makes the node's device cast or withhold its vote for the present ring. */
 static void vote(uint32_t id, bool yes)
 {
     uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
@@ -157,7 +158,10 @@ static void add_device(uint32_t id, bool yes)
     vote(id, yes);
 }
 
-/* Four nodes whose devices say yes split in the middle. Returns when node 2 has the new ring. */
+/*
+ * Splits four nodes in half, while nodes 1 and 2 have the device's vote. Returns once node 2 has its new
+ * ring.
+ */
 static void split_evenly(void)
 {
     start(4, "token: 1000\ntoken_coefficient: 0\n", DEVICE);
@@ -212,7 +216,7 @@ static const struct totem_message *decoded(const uint8_t *bytes, size_t size)
     return &message;
 }
 
-/* Of each new ring's messages, node 2 gets only the first few. */
+/* A loss filter: node 2 receives only the first `messages_to_pass` messages of each ring. */
 static bool loses_later_messages(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
 {
     const struct totem_message *message = decoded(bytes, size);
@@ -228,7 +232,7 @@ static bool loses_tokens_too(uint32_t from, uint32_t to, const uint8_t *bytes, s
            (to == 2 && decoded(bytes, size)->header.type == TOTEM_TOKEN);
 }
 
-/* Someone on the path lets the token pass, but stops the synchronisation at each of its messages in turn. */
+/* The network passes the token, but drops messages. The loop stalls the synchronisation at each message. */
 TEST(stalled_sync_keeps_quorum_only_on_the_side_with_the_vote)
 {
     bool is_stuck = true;
@@ -295,14 +299,17 @@ TEST(late_sync_messages_of_a_former_ring_do_not_grant_quorum)
     assert_in_range(messages_to_pass, 16, 40);
 }
 
-static uint32_t deaf_partition; /* bit id - 1 */
+static uint32_t deaf_partition; /* a mask of the nodes that lose messages; bit 0 is node 1 */
 
 static bool partition_loses_later_messages(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
 {
     return (deaf_partition >> (to - 1) & 1) != 0 && loses_later_messages(from, 2, bytes, size);
 }
 
-/* Node `before` is cut off, then node `after` instead (0: none). That ring splits while it synchronises. */
+/*
+ * Isolates node `before`, and then node `after` instead (0 for none). The resulting ring is split while it
+ * synchronises. Asserts that at most one side has quorum.
+ */
 static void interrupt_ring(uint32_t before, uint32_t after)
 {
     uint32_t quorate = 0;
@@ -322,7 +329,7 @@ static void interrupt_ring(uint32_t before, uint32_t after)
     stack_cluster_fini(&cluster);
 }
 
-/* Only the other partition learns that the ring is a majority, which moves auto_tie_breaker's node. */
+/* Only one side learns that the interrupted ring was a majority, which changes its tie-breaker node. */
 TEST(interrupted_ring_does_not_let_both_partitions_win_the_tie)
 {
     static const uint32_t sides[] = {3, 5, 6, 9, 10, 12};
@@ -337,7 +344,7 @@ TEST(interrupted_ring_does_not_let_both_partitions_win_the_tie)
     }
 }
 
-/* Of three votes, one is not half: the other two are a majority as soon as they meet. */
+/* One of three votes is not a tie, because the other two nodes can form a majority. */
 TEST(tie_breaker_does_not_make_one_of_three_nodes_quorate)
 {
     start(3, "token: 1000\n", "auto_tie_breaker: 1\nwait_for_all: 1\n");
@@ -350,8 +357,8 @@ TEST(tie_breaker_does_not_make_one_of_three_nodes_quorate)
 }
 
 /*
- * The arbiter waits 30 s for a loser, and does not know that a ring with enough votes has formed in between.
- * So that time counts once the ring is gone again.
+ * The arbiter waits 30 s for the loser to give up quorum, and cannot see a ring with enough votes that forms
+ * meanwhile. If such a ring breaks before it has synchronised, its time must count towards the 30 s.
  */
 TEST(stalled_sync_does_not_extend_the_quorum_of_the_losing_side)
 {
@@ -369,7 +376,9 @@ TEST(stalled_sync_does_not_extend_the_quorum_of_the_losing_side)
     expect_quorate(false);
 }
 
-/* The device has not been told of the new ring, so its NO names another. The arbiter's wait begins. */
+/*
+ * The device does not know the new ring yet, so its NO has a wrong ring ID. The arbiter's wait still begins.
+ */
 TEST(no_vote_for_the_previous_ring_starts_the_quorum_timeout)
 {
     uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
@@ -385,7 +394,7 @@ TEST(no_vote_for_the_previous_ring_starts_the_quorum_timeout)
 
 static uint32_t tokens_passed;
 
-/* Each ring completes, but no node gets to send in it. */
+/* A loss filter: each new ring loses its token after four rotations, before any node can send a message. */
 static bool loses_later_tokens(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
 {
     enum totem_type type = decoded(bytes, size)->header.type;
@@ -428,7 +437,9 @@ TEST(last_man_standing_does_not_lower_quorum_for_a_broken_ring)
     expect_quorate(false);
 }
 
-/* Each new ring restarts votequorum's wait for the device, so its old vote would never end. */
+/*
+ * Each new ring restarts votequorum's wait for the device, so without a limit the old quorum would never end.
+ */
 TEST(new_rings_do_not_prolong_the_wait_for_the_device)
 {
     split_evenly();
@@ -463,7 +474,7 @@ static void stall_synchronisation(uint32_t count)
         stack_cluster_run_ms(&cluster, 0);
     }
     assert_true(ring_of(2).synchronising);
-    for (int i = 0; i < 60; i++) { /* in steps that are too short for a pause */
+    for (int i = 0; i < 60; i++) { /* each step is too short to count as a pause */
         cluster.now_us += 500 * 1000;
         stack_cluster_disconnect(&cluster, 2, stack_cluster_connect(&cluster, 2, SERVICE_QUORUM));
     }
@@ -482,7 +493,7 @@ TEST(slow_sync_suspends_quorum_only_without_a_majority)
 
 #define PAUSE_TOTEM "token: 1000\ntoken_coefficient: 0\n"
 
-/* Node 2 is paused, and the first thing that it handles afterwards is a client. */
+/* Simulates a pause of all nodes, after which the first event at node 2 is a client's connection. */
 static void pause_ms(uint64_t ms)
 {
     cluster.now_us += ms * 1000;
@@ -510,7 +521,7 @@ TEST(short_pause_keeps_quorum_if_the_other_nodes_answer)
     assert_int_equal(stack_cluster_event_count(&cluster, 2, quorum_conn, EVENT_QUORUM), told + 1);
 }
 
-/* Their next ring forms only after the consensus timeout for node 3. */
+/* Nodes 1 and 2 form their next ring only after the consensus timeout for node 3. */
 TEST(majority_that_was_paused_together_keeps_its_quorum)
 {
     start(3, PAUSE_TOTEM, "");

@@ -91,8 +91,8 @@ struct entry {
 
 struct node {
     struct sync sync;
-    size_t delivered; /* of the log */
-    bool is_working;  /* its current service has not done yet */
+    size_t delivered; /* how many of `entries` this node has received */
+    bool is_working;  /* the node's current service has not finished */
     uint64_t initialised;
     uint64_t done;
     uint64_t active;
@@ -103,7 +103,7 @@ struct node {
 static struct node nodes[NODES + 1];
 static uint32_t node_count;
 static uint64_t services_of[NODES + 1];
-static struct entry entries[LOG_MAX]; /* of the present ring, in the one order it delivers in */
+static struct entry entries[LOG_MAX]; /* the messages of the present ring, in delivery order */
 static size_t entry_count;
 static struct actions actions = {.item_size = sizeof(struct sync_action)};
 
@@ -124,7 +124,7 @@ static uint64_t bit(uint32_t service)
     return UINT64_C(1) << service;
 }
 
-/* S2 */
+/* Checks rule S2 from the top of this file. */
 static void check_activation(uint32_t service)
 {
     for (uint32_t id = 1; id <= node_count; id++)
@@ -150,7 +150,7 @@ static void carry_out(uint32_t id, const struct sync_action *action)
         break;
     case SYNC_ACT_PROCESS:
         assert_int_equal(node->initialised, services_of[id]);
-        assert_int_equal(node->done, node->active);          /* S1: what was before is over */
+        assert_int_equal(node->done, node->active);          /* S1: all earlier services are active */
         assert_true((node->active >> action->service) == 0); /* S1: ascending */
         assert_true((services_of[id] & bit(action->service)) != 0);
         node->is_working = true;
@@ -220,13 +220,13 @@ static void begin_all(uint64_t seq)
         bool worked = nodes[id].sync.state == SYNC_PROCESS || nodes[id].sync.state == SYNC_BARRIER_WAIT;
         bool ours = worked && (services_of[id] & bit(nodes[id].sync.current)) != 0;
 
-        /* The state when the change came: an aborted service has not been activated. */
+        /* A new ring aborts exactly the service that the node was working on, if it has that service. */
         step(id, &event);
         assert_int_equal(nodes[id].aborts, aborts + (ours ? 1 : 0));
     }
 }
 
-/* Delivers a message or finishes a service, somewhere; false: nothing is left to do. */
+/* Delivers a message or finishes a service on a random node. Returns false if nothing is left to do. */
 static bool go_on(void)
 {
     for (uint32_t tries = 0; tries < 50; tries++) {
@@ -301,11 +301,11 @@ TEST(messages_from_another_ring_or_a_non_member_are_ignored)
     sync_init(&sync, TOTEM_LITTLE_ENDIAN, 1);
     sync_step(&sync, &begin, &actions);
     assert_int_equal(sync.transitional.count, 1);
-    /* Another ring. */
+    /* A message for another ring is ignored. */
     sync_message_encode(&message, TOTEM_BIG_ENDIAN, bytes);
     sync_step(&sync, &event, &actions);
     assert_int_equal(actions.count + sync.heard.count, 0);
-    /* Somebody else. */
+    /* A message from a non-member is ignored and reported. */
     message.ring_id.seq = 9;
     sync_message_encode(&message, TOTEM_BIG_ENDIAN, bytes);
     event.u.delivered.sender = 7;
@@ -313,7 +313,7 @@ TEST(messages_from_another_ring_or_a_non_member_are_ignored)
     assert_int_equal(action_at(0)->type, SYNC_ACT_IGNORED);
     assert_int_equal(action_at(0)->node_id, 7);
     assert_int_equal(sync.heard.count, 0);
-    /* The same twice, and then everybody. */
+    /* A repeated message counts once. The state advances when both members have been heard. */
     event.u.delivered.sender = 2;
     for (int i = 0; i < 2; i++) {
         sync_step(&sync, &event, &actions);

@@ -9,7 +9,7 @@
 
 FIXTURE(set_up, tear_down);
 
-/* Synchronised with node 2; the token with number 9 has been here. */
+/* Forms a synchronised ring with node 2, and passes on the token with token_seq 9. */
 static void be_two(void)
 {
     be_the_captured_node();
@@ -19,7 +19,7 @@ static void be_two(void)
     decode_sent(0, TOTEM_TOKEN);
 }
 
-/* A client that answers its own messages need not wait for the token while nobody else sends. */
+/* In a quiet ring, a client that sends again after each delivery need not wait for another rotation. */
 TEST(token_is_held_briefly_so_that_a_client_can_send_again)
 {
     be_two();
@@ -46,15 +46,16 @@ TEST(token_is_held_briefly_so_that_a_client_can_send_again)
     assert_int_equal(sent_count, 0);
     delay_over();
     assert_int_equal(sent_count, 0);
-    /* What was sent during that visit, including the answer, is subtracted from the count again; this token
-     * comes with a count of 0. */
+    /*
+     * The node subtracts the two messages of its last visit from the token's fcc, which is 0, and adds one.
+     */
     receive_token(13, 2, 2, 0);
     delay_over();
     decode_sent(0, TOTEM_TOKEN);
     assert_int_equal(message.u.token.fcc, (uint32_t)(1 - 2));
 }
 
-/* The others get their turn, however fast the answers come. */
+/* The other nodes must get their turn, however quickly the client sends its next message. */
 TEST(token_is_passed_on_even_if_a_client_keeps_sending)
 {
     unsigned answers = 0;
@@ -71,7 +72,9 @@ TEST(token_is_passed_on_even_if_a_client_keeps_sending)
     assert_int_equal(message.u.token.seq, answers + 1);
 }
 
-/* However many answers leave during one visit: nobody sends so much that a later start would be better. */
+/*
+ * Messages that were sent one by one during a hold must not make the node delay the next token for batching.
+ */
 TEST(client_that_sent_during_a_hold_is_served_at_once_on_the_next_visit)
 {
     unsigned answers = 0;
@@ -92,7 +95,7 @@ TEST(client_that_sent_during_a_hold_is_served_at_once_on_the_next_visit)
     assert_non_null(strstr(happened, "1 says the next"));
 }
 
-/* Only a misbehaving node or an outsider sends such a token: it ends the stay of the one before. */
+/* Only a faulty node or an attacker sends a second token while this node still holds the first. */
 TEST(newer_token_cancels_the_hold_of_the_previous_one)
 {
     bool was_held = false;
@@ -107,7 +110,7 @@ TEST(newer_token_cancels_the_hold_of_the_previous_one)
         receive_token(token_seq += 2, 0, 0, 0);
         assert_true(delay_us > 0);
         receive_token(token_seq += 2, 0, 0, 0);
-        /* The ring has been idle for long: its representative holds this one. */
+        /* After enough idle rotations, this node, as the representative, holds the second token. */
         was_held = sent_count == 0;
         send_text("two");
         for (size_t i = 0; i < sent_count; i++)
@@ -134,7 +137,7 @@ TEST(token_is_not_held_when_other_nodes_are_sending)
     decode_sent(sent_count - 1, TOTEM_TOKEN);
 }
 
-/* This visit, and the one before, found much to send. */
+/* Sends a burst of messages, so that the node delays the token `token_seq` in order to batch more. */
 static void be_talkative(uint32_t token_seq)
 {
     for (int i = 0; i < 4; i++)
@@ -146,7 +149,7 @@ static void be_talkative(uint32_t token_seq)
     assert_true(delay_us > 0 && delay_us < 1000);
 }
 
-/* Much was sent since its last visit, but not so much that the next one is full anyway. */
+/* The token is delayed after a busy visit, unless the queue can already fill the next visit. */
 TEST(token_is_delayed_to_batch_messages_from_busy_clients)
 {
     static char large[1400];
@@ -187,7 +190,7 @@ TEST(delayed_token_is_released_when_enough_data_is_queued)
     assert_int_equal(sent_count, 0);
 }
 
-/* Repeated because nobody has been heard for long. */
+/* Node 2 retransmits the token if it has not seen the ring make progress. */
 TEST(retransmitted_token_is_forwarded_only_once_during_a_delay)
 {
     be_two();
@@ -231,7 +234,7 @@ TEST(token_held_across_a_process_pause_sends_no_messages)
     decode_sent(0, TOTEM_JOIN);
 }
 
-/* A kept token that is passed on for another reason has left: nothing may be sent with it any more. */
+/* Once a timer has passed the held token on, the node has lost the right to send. */
 TEST(no_messages_are_sent_after_a_timer_forwards_the_held_token)
 {
     be_two();

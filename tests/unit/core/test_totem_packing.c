@@ -213,8 +213,7 @@ TEST(lost_first_fragment_drops_only_that_message)
     assert_true(delivered_right);
 }
 
-/* Sent while the services synchronised, between the pieces of a message that the ring's change has cut in
- * two. */
+/* A synchronisation message can arrive between the fragments of a message that spans a ring change. */
 TEST(whole_message_between_fragments_does_not_disturb_reassembly)
 {
     struct totem_frame frame;
@@ -275,8 +274,7 @@ TEST(has_room_turns_false_before_the_queue_overflows)
     assert_false(packing_has_room(&packing, &queue, TOTEM_MESSAGE_MAX));
 }
 
-/* How the upstream daemon assembles one sender's frames (docs/spec/totem-wire.md section 6.3), as far as
- * whole messages are concerned. */
+/* A model of how upstream's daemon reassembles one sender's frames (docs/spec/totem-wire.md section 6.3). */
 struct upstream_receiver {
     size_t delivered[16];
     size_t delivered_count;
@@ -310,13 +308,13 @@ static void upstream_receive(struct upstream_receiver *receiver, const struct to
 }
 
 /*
- * A message of `first_size` bytes and those of `sizes`. When `frames` frames are on their way, the ring
- * changes twice, and nodes join. All must receive every message once: present members and new ones, ours
- * and upstream.
+ * Sends a message of `first_size` bytes, and then messages of `sizes`. After `frames` frames, the ring
+ * changes twice and a node joins. Our receiver, and both an old and a new upstream member, must get each
+ * message once.
  */
 static void pass_a_new_member(size_t first_size, const size_t *sizes, size_t count, size_t frames)
 {
-    struct upstream_receiver upstream[2] = {0}; /* present, new */
+    struct upstream_receiver upstream[2] = {0}; /* an old member and a new member */
     struct datagram_queue sent = {0};
     struct datagram *datagram;
 

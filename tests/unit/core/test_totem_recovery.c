@@ -7,7 +7,7 @@
 
 FIXTURE(set_up, tear_down);
 
-#define OLD_COUNT 12000 /* two copies of each are more than a store holds */
+#define OLD_COUNT 12000 /* twice this number exceeds the message store */
 
 static uint32_t resent_by_2; /* the last old message that node 2 has resent */
 
@@ -53,7 +53,7 @@ static void receive_copy(uint32_t seq, uint32_t old_seq)
     receive_message_from_2();
 }
 
-/* Node 2 takes the token, resends its next messages, and passes it back. Returns the last number in use. */
+/* Plays node 2's turn with the token, in which it resends old messages. Returns the token's new `seq`. */
 static uint32_t visit_node_2(void)
 {
     struct totem_token token;
@@ -104,7 +104,7 @@ TEST(aborted_recovery_still_delivers_the_recovered_messages)
     assert_ptr_equal(strstr(happened, "persist 17; 2 says first; 2 says later; "), happened);
 }
 
-/* Both members would resend all of them in a recovery, and an upstream one must store every copy. */
+/* In a recovery, both members would resend all these messages, and an upstream node must store every copy. */
 TEST(messages_after_a_sequence_gap_fill_at_most_half_of_the_store)
 {
     struct totem_status status = {0};
@@ -120,7 +120,7 @@ TEST(messages_after_a_sequence_gap_fill_at_most_half_of_the_store)
     assert_in_range(status.aru, 8000, 16384 / 2);
 }
 
-/* An upstream member fills the whole store. */
+/* An upstream member does not stop at half of the store, and can fill all of it. */
 TEST(node_left_alone_with_a_full_message_store_still_forms_a_ring)
 {
     be_the_captured_node();

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One ring machine by hand: against the datagrams of an upstream node (captured while it joined another,
- * udpu, token 1000 ms), and where its state table and timers matter. tests/sim/ring tests many of them
- * together. Long because all its tests share the helpers that play the other nodes.
+ * Drives one ring state machine step by step, to test its state changes and timers. Some of its input was
+ * captured from an upstream node that joined over udpu, with a token timeout of 1000 ms. tests/sim/ring tests
+ * several machines together. Long because all its tests share the helpers that play the other nodes.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -124,7 +124,9 @@ TEST(queued_messages_are_sent_and_delivered_when_the_token_arrives)
     assert_int_equal(message.u.token.token_seq, 10);
 }
 
-/* A JOIN of a node in its own ring; node 3 is a candidate for it, or one that it has given up as well. */
+/*
+ * Receives a JOIN that lists nodes 1 to 3 and the sender. With `without_3`, it also lists node 3 as failed.
+ */
 static void receive_join(uint32_t from, uint64_t ring_seq, bool without_3)
 {
     uint8_t bytes[512];
@@ -167,7 +169,7 @@ TEST(connectivity_reports_for_an_older_ring_are_ignored)
     assert_int_equal(message.u.hold_cancel.report.row_count, 2);
 }
 
-/* Node 3 does not answer, and node 2 does not agree in time: I am alone, and have given up both. */
+/* Makes this node form a ring alone, after node 3 has stayed silent and node 2 has not agreed in time. */
 static void give_up_2_and_3(void)
 {
     receive_join(2, 40, false);
@@ -197,7 +199,9 @@ TEST(excluded_node_ignores_joins_until_it_has_synchronised)
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
-/* The commit token shows that all candidates who are not given up agree. */
+/*
+ * A commit token is sent only once all nodes that have not failed agree, so it shows that the wait is over.
+ */
 TEST(node_already_declared_failed_is_not_waited_for_again)
 {
     be_the_captured_node();
@@ -245,7 +249,7 @@ static void receive_token_of_1_64(const struct totem_token *token)
     receive_bytes(bytes, totem_encoded_size(&message));
 }
 
-/* As node 2, on the way to ring 1.64 of nodes 1 to 3, although of those only node 1 was ever heard here. */
+/* Takes node 2 into the recovery of ring 1.64 with nodes 1 and 3, although it has heard only from node 1. */
 static void recover_with_1_and_3(void)
 {
     receive_join(1, 60, false);
@@ -270,7 +274,7 @@ static uint32_t known_up_to(void)
     return status.aru;
 }
 
-/* A ring that never forms because its messages do not arrive here: the previous ring is not forgotten. */
+/* After the aborted recovery, the node must still know the messages of its previous ring. */
 TEST_WITH(recovery_is_aborted_when_its_messages_never_arrive, set_up_as_2, tear_down)
 {
     uint32_t aru;
@@ -290,7 +294,7 @@ TEST_WITH(recovery_is_aborted_when_its_messages_never_arrive, set_up_as_2, tear_
     assert_int_equal(known_up_to(), aru);
 }
 
-/* A stale message from a member of my ring: it dates from when I had given it up, too. */
+/* Node 4's JOIN lists node 3 as failed, as this node once did. But node 3 is now a member of this ring. */
 TEST_WITH(stale_join_does_not_mark_a_current_member_as_failed, set_up_as_2, tear_down)
 {
     start();
@@ -306,8 +310,10 @@ TEST_WITH(stale_join_does_not_mark_a_current_member_as_failed, set_up_as_2, tear
     assert_int_equal(message.u.join.failed_count, 0);
 }
 
-/* Node 2 has been given up, 3 has not agreed to that yet: how long until I go on alone, when 2 sends from
- * this ring? */
+/*
+ * Returns how long a gather takes to end in a ring of one, after a late JOIN from node 2 with this ring
+ * number.
+ */
 static uint64_t alone_after_ms(uint64_t ring_seq_of_2)
 {
     uint64_t began_ms;
@@ -405,8 +411,7 @@ TEST(huge_ring_number_from_a_peer_does_not_block_later_rings)
     }
 }
 
-/* Any eight bytes: the resulting number must neither keep the node from starting nor keep it out of a
- * ring. */
+/* Whatever eight bytes the file holds, the node must be able to start and to join a ring. */
 TEST(damaged_ring_number_is_reported_and_replaced)
 {
     static const uint64_t damaged[] = {UINT64_MAX, UINT64_MAX - 1, UINT64_MAX - 4};
@@ -421,7 +426,7 @@ TEST(damaged_ring_number_is_reported_and_replaced)
     assert_int_equal(persisted_seq(0), (UINT64_C(1) << 63) + 4);
 }
 
-/* Foreign traffic in the name of a node, every 0.9 s, is no reason to ignore that node. */
+/* A stray or forged message in a node's name must not make this node ignore the real one. */
 TEST(bogus_merge_message_does_not_block_a_later_join)
 {
     uint8_t bytes[TOTEM_MERGE_SIZE];
@@ -454,7 +459,7 @@ TEST(bogus_join_with_a_high_ring_number_does_not_block_a_later_join)
     assert_int_equal(message.u.join.proc_count, 4);
 }
 
-/* A late duplicate of a member's old JOIN, however long the ring has lasted, does not separate the others. */
+/* A late duplicate of a member's old JOIN must not exclude other nodes, however old the ring is. */
 TEST(replayed_old_join_marks_no_node_as_failed)
 {
     const struct totem_nodes nodes = {3, {1, 2, 3}};
@@ -479,17 +484,17 @@ TEST(replayed_old_join_marks_no_node_as_failed)
     assert_int_equal(message.u.join.proc_count, 3);
     assert_int_equal(message.u.join.failed_count, 0);
 
-    /* Nor does it keep this node in a ring that the member has left. */
+    /* Repeats of the old JOIN must not keep this node from forming a ring without the silent member. */
     for (uint64_t until_ms = now_ms + 2500; state_of_ring() != TOTEM_OPERATIONAL; wait_for_deadline()) {
         assert_true(now_ms < until_ms);
         receive_lists(2, 5, &nodes, &third);
     }
 
-    /* Nor does it interrupt the new ring before the services have dropped the old ring's quorum. */
+    /* The old JOIN must not interrupt the new ring before the services have dropped the old ring's quorum. */
     receive_lists(2, 5, &nodes, &none);
     assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
 
-    /* Later it counts: the node may have lost its count of rings. */
+    /* Later the same JOIN is heeded, because its sender may really have lost its ring number. */
     for (uint64_t until_ms = now_ms + 1000; now_ms < until_ms;)
         wait_for_deadline();
     receive_lists(2, 5, &nodes, &none);
@@ -507,7 +512,7 @@ TEST(idle_ring_holds_the_token_until_a_message_is_sent)
         receive_token(token_seq, 0, 0, 0);
         token_seq += 2;
     } while (sent_count > 0 && token_seq < 200);
-    /* Held at the 31st visit that found nothing new, four of them before the ring was complete. */
+    /* The token is held at the 31st idle visit. Four of those visits came before the ring was complete. */
     assert_int_equal(token_seq, 9 + 2 * 27);
     now_ms += 180;
     assert_int_equal(step((struct totem_event){.type = TOTEM_EV_TIME}), Q_OK);
@@ -635,7 +640,7 @@ TEST(first_join_after_a_pause_discards_the_stale_socket_backlog)
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
-/* By the time it is read the others have missed it too, and may have a ring without us. */
+/* By the time such a token is read, the others have timed out too, and may have formed a ring without us. */
 TEST(token_read_after_the_token_timeout_counts_as_lost)
 {
     be_the_captured_node();

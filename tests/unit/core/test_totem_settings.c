@@ -23,7 +23,7 @@ TEST(flow_control_limits_messages_per_token_visit_and_per_rotation)
     assert_int_equal(flow_allowance(&s, 50, 0, 100, 0), 0);
     /* Beyond the window the difference wraps around, as in the upstream daemon. */
     assert_int_equal(flow_allowance(&s, 51, 0, 100, 0), 17);
-    /* A share of the window in proportion to what waits here and everywhere. */
+    /* A node gets a share of the window in proportion to its share of the ring's backlog. */
     assert_int_equal(flow_allowance(&s, 0, 500, 100, 100), 10);
     assert_int_equal(flow_allowance(&s, 0, 100000, 1, 1), 17);
     assert_int_equal(flow_window_guard(&s, 1, 0, 16384 - 17 - 50, 17), 17);

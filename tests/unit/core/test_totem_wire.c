@@ -26,7 +26,7 @@ static size_t load(const char *hex)
     return size;
 }
 
-/* The vector whose name begins with this. */
+/* Loads the first test vector whose name starts with `name` into `bytes`, and returns its size. */
 static size_t load_named(const char *name)
 {
     for (size_t i = 0; i < TOTEM_VECTOR_COUNT; i++) {
@@ -37,7 +37,7 @@ static size_t load_named(const char *name)
     return 0;
 }
 
-/* From a block of exactly this size, so that a sanitizer notices any read beyond it. */
+/* Decodes from a heap copy of the exact size, so that a sanitizer catches any overread. */
 static enum totem_wire_error decode_exactly(const uint8_t *from, size_t size, struct totem_message *into)
 {
     uint8_t *copy = malloc(size > 0 ? size : 1);

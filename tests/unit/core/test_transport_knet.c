@@ -99,8 +99,7 @@ static uint32_t hear_a_burst_and_drain(void)
     return lab_nodes[2].heard_count;
 }
 
-/* Datagrams waiting when the first one is heard are lost. libknet's threads may be so slow that none wait:
- * then try again. */
+/* Checks that a drain discards the waiting datagrams. It retries if libknet was so slow that none waited. */
 static void drain_while_hearing(void)
 {
     uint32_t bursts = 0;
@@ -111,7 +110,7 @@ static void drain_while_hearing(void)
     assert_in_range(bursts, 0, 999);
 }
 
-/* One start for all of them, because libknet takes its time. */
+/* These checks share one start of the nodes, because libknet is slow to start. */
 TEST(unicast_and_broadcast_datagrams_of_all_sizes_are_delivered)
 {
     lab_start_all(3);
@@ -164,7 +163,7 @@ TEST(link_status_follows_a_peer_that_stops_and_restarts)
         assert_true(status->mtu > 400);
     }
     assert_false(table->nodes[1].links[2].exists);
-    /* This node, as the upstream daemon reports it. */
+    /* The local node's own entry looks as it does in upstream's daemon. */
     assert_true(table->nodes[0].reachable && table->nodes[0].links[0].connected);
     assert_int_equal(table->nodes[0].links[0].mtu, 65535);
     assert_true(table->nodes[0].links[1].exists && !table->nodes[0].links[1].connected);
@@ -215,7 +214,7 @@ TEST(reconfigure_adds_and_removes_links)
 
     lab_start_all(2);
     assert_true(lab_wait(has_both_links, NULL));
-    /* Link 2 at the addresses of link 0, at another port; link 0 goes. */
+    /* Replace link 0 with a link 2 that has the same addresses and another port. */
     for (uint32_t id = 1; id <= 2; id++) {
         struct core_config *config = &lab_nodes[id].config;
         config->links[2] = config->links[0];
@@ -273,7 +272,7 @@ TEST(only_nodes_with_the_same_key_can_communicate)
     assert_int_equal(lab_heard(1, 3, 2) + lab_heard(1, 3, 4) + lab_heard(2, 3, 2) + lab_heard(2, 3, 4), 0);
 }
 
-/* Both send, and both are heard. */
+/* Asserts that nodes 1 and 2 can send to each other. */
 static void talk(uint32_t number)
 {
     lab_send(1, 0, number, 1000);
@@ -282,7 +281,7 @@ static void talk(uint32_t number)
     assert_true(lab_wait_heard(2, 1, number));
 }
 
-/* Through both phases, in every order of the nodes, without losing a datagram. */
+/* Takes both nodes through a key change, one node and phase at a time, and checks traffic after each step. */
 static void change(uint32_t number)
 {
     for (uint32_t id = 1; id <= 2; id++) {
@@ -331,7 +330,7 @@ TEST(traffic_continues_across_key_and_cipher_changes)
     assert_false(is_linked(1, 3, 0) || is_linked(3, 1, 0));
 }
 
-/* See knet/quirks.c. */
+/* The transport's knet/quirks.c explains why this combination is refused. */
 TEST(hash_without_a_cipher_is_rejected)
 {
     const struct transport_handlers handlers = {0};
@@ -387,7 +386,7 @@ TEST(bad_key_file_or_cipher_fails_with_a_clear_message)
     strcpy(lab_nodes[1].config.totem.knet_compression_model, "nothing");
     expect_failure(1, Q_ERR_IO, "compress");
     strcpy(lab_nodes[1].config.totem.knet_compression_model, "none");
-    /* A running one continues unchanged. */
+    /* A running transport keeps working after a failed reconfiguration. */
     encrypt(2, "nss", "aes256", "sha256");
     lab_start_all(2);
     assert_true(lab_wait_connected(1, 2));

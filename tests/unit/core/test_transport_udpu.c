@@ -86,7 +86,7 @@ TEST(large_batch_of_datagrams_arrives_in_order)
     }
 }
 
-/* Another program on the same machine; the datagram looks as if node 2 had sent it. */
+/* Sends node 1 a datagram that claims to be from node 2, from the address that ends in `last_byte`. */
 static void unknown_host_sends(uint8_t last_byte, uint32_t number)
 {
     struct conf_address from, to;
@@ -260,7 +260,7 @@ TEST(datagrams_are_delivered_over_ipv6)
     lab_nodes[1].config.links[0].local = here;
     lab_nodes[1].config.links[0].port = (uint16_t)(20000 + getpid() % 20000);
     lab_start(1);
-    /* Nodes 2 and 3 have the same address: the node hears itself under their names. */
+    /* All nodes have the address ::1 here, so a datagram for node 2 comes back to node 1. */
     lab_send(1, 2, 1, 60000);
     assert_true(lab_wait_heard(1, 1, 1));
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * votequorum's machine on rings formed by hand: the situations of docs/spec/votequorum.md, each with what a
- * client is told and what `corosync-quorumtool` would show. Where a fact was observed with the upstream
- * daemon, the test uses its numbers.
+ * Tests votequorum in the situations of docs/spec/votequorum.md, on rings that the test forms. Each test
+ * checks what clients are told, and what `corosync-quorumtool` would show. Where upstream's daemon was
+ * observed in the same situation, the test uses its numbers.
  */
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +30,7 @@ static void for_all(void (*change)(struct votequorum_config *config))
         change(&cluster.nodes[id].config);
 }
 
-/* All of them start and form one ring. */
+/* Starts `count` nodes in one ring. `change`, unless NULL, first adjusts each node's configuration. */
 static void bring_up(uint32_t count, void (*change)(struct votequorum_config *config))
 {
     vq_cluster_init(&cluster, count);
@@ -46,7 +46,7 @@ static void split(uint32_t one, uint32_t other)
     vq_cluster_form(&cluster, other);
 }
 
-/* "expected highest total quorum flags", as in the table of spec section 9.1. */
+/* Returns a node's status as "expected highest total quorum flags", as in votequorum.md section 9.1. */
 static const char *shown(uint32_t id)
 {
     static char text[128];
@@ -92,7 +92,7 @@ TEST(only_the_majority_partition_is_quorate)
     assert_int_equal(vq_cluster_info(&cluster, 1, 3)->state, VOTEQUORUM_MEMBER);
 }
 
-/* Spec 6.3: the trace of a tracker on node 1 of three, node 3 cut off and back. */
+/* The events are those of votequorum.md section 6.3: node 1 of three sees node 3 leave and return. */
 TEST(clients_get_events_in_the_same_order_as_upstream)
 {
     bring_up(3, NULL);
@@ -154,7 +154,7 @@ TEST(aborted_sync_leaves_quorum_unchanged)
     vq_cluster_device(&cluster, 1, VOTEQUORUM_REGISTER, 0);
     vq_cluster_poll(&cluster, 1, true);
     vq_cluster_told(&cluster, 1);
-    vq_cluster_form(&cluster, 1); /* the device is waited for */
+    vq_cluster_form(&cluster, 1); /* this waits for the device's poll */
     assert_string_equal(vq_cluster_told(&cluster, 1), "");
     vq_cluster_abort(&cluster, 1);
     vq_cluster_poll(&cluster, 1, false);
@@ -214,7 +214,7 @@ TEST(two_node_without_wait_for_all_is_quorate_at_startup)
     assert_string_equal(shown(1), "2 2 1 1 0x3");
 }
 
-/* Spec 4.2 and 9.1. */
+/* See docs/spec/votequorum.md sections 4.2 and 9.1. */
 TEST(wait_for_all_applies_again_after_quorum_is_lost)
 {
     vq_cluster_init(&cluster, 3);
@@ -321,8 +321,7 @@ TEST(last_man_standing_with_tie_breaker_keeps_quorum_down_to_one_node)
     }
 }
 
-/* If a window ended while a new membership is being found, it would count the votes of half a
- * synchronisation. */
+/* If the window ended during a ring change, the new quorum would be based on an incomplete count of votes. */
 TEST(last_man_standing_does_not_lower_quorum_during_a_ring_change)
 {
     bring_up(3, last_man);
@@ -335,7 +334,6 @@ TEST(last_man_standing_does_not_lower_quorum_during_a_ring_change)
     assert_int_equal(vq_cluster_quorate(&cluster) & 1, 0);
 }
 
-/* Nor is a timer asked for before it is over. */
 TEST(last_man_standing_timer_is_suspended_during_sync)
 {
     uint32_t ids[] = {1};
@@ -363,7 +361,7 @@ static void all_wait(struct votequorum_config *config)
     config->wait_for_all = true;
 }
 
-/* Node 3 has too few votes until node 1 has reported its own. */
+/* During the synchronisation, node 3 briefly counts too few votes. That must not restart wait_for_all. */
 TEST(node_that_moves_to_another_majority_is_quorate_at_once)
 {
     for (int i = 0; i < 2; i++) {
@@ -417,16 +415,17 @@ TEST(even_split_is_won_by_the_partition_with_the_tie_breaker_node)
     split(1, 2);
     assert_string_equal(shown(1), "2 2 1 2 0x12");
     assert_string_equal(shown(2), "2 2 1 2 0x10");
-    assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.highest_node_id"),
-                     2); /* of the last quorum by votes */
+    /* The key still refers to the last membership that had a majority. */
+    assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.highest_node_id"), 2);
     vq_cluster_kill(&cluster, 2);
     vq_cluster_start(&cluster, 2);
     vq_cluster_form(&cluster, 2);
     assert_int_equal(vq_cluster_quorate(&cluster), 1);
 }
 
-/* The upstream daemon's node 1 becomes quorate here, beside node 2 (auto_tie_breaker_node "2 1",
- * runtime.force_gather). */
+/*
+ * Upstream's node 1 becomes quorate beside node 2 here (auto_tie_breaker_node "2 1", runtime.force_gather).
+ */
 TEST(partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again)
 {
     bring_up(2, tie_breaker_list);
@@ -442,7 +441,7 @@ TEST(partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again)
 
 /* ---- expected votes and votes at run time -------------------------------------------------------------- */
 
-/* With the upstream daemon's answers. */
+/* The expected error codes are those of upstream's daemon. */
 TEST(setting_expected_votes_succeeds_only_if_quorum_is_kept)
 {
     static const enum cs_error wanted[] = {7, 7, 7, 1, 1, 1, 7};
@@ -455,7 +454,7 @@ TEST(setting_expected_votes_succeeds_only_if_quorum_is_kept)
     assert_string_equal(vq_cluster_told(&cluster, 2), "EXPECTED 3; EXPECTED 4; EXPECTED 5; ");
     assert_string_equal(shown(3), "5 5 3 3 0x2");
     assert_int_equal(vq_cluster_key(&cluster, 3, "runtime.votequorum.ev_barrier"), 5);
-    /* The upstream daemon takes this one: its sum wraps. */
+    /* Upstream's daemon accepts this value, because its arithmetic overflows. */
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_EXPECTED, 0, UINT32_MAX), CS_ERROR_INVALID_PARAM);
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_EXPECTED, 0, 3), CS_ERROR_OK);
     assert_string_equal(shown(3), "3 3 3 2 0x2");
@@ -466,7 +465,7 @@ static void tracked(struct votequorum_config *config)
     config->expected_votes_tracking = true;
 }
 
-/* With the numbers of the upstream daemon, which also reports what was asked for. */
+/* As with upstream's daemon, the event reports the requested value, and not the one in effect. */
 TEST(tracked_expected_votes_never_decrease)
 {
     bring_up(3, tracked);
@@ -494,7 +493,7 @@ TEST(inquorate_node_may_raise_expected_votes)
     assert_string_equal(shown(3), "9 9 1 5 0");
 }
 
-/* Node 4 starts with its configured values. */
+/* Node 4 restarts with its configured 4 expected votes, while the others have raised theirs to 5. */
 TEST(joining_node_adopts_the_expected_votes_of_a_quorate_partition)
 {
     bring_up(4, NULL);
@@ -506,7 +505,8 @@ TEST(joining_node_adopts_the_expected_votes_of_a_quorate_partition)
     assert_string_equal(shown(4), "4 4 1 3 0");
     vq_cluster_form(&cluster, 15);
     assert_string_equal(shown(4), "5 5 4 3 0x2");
-    assert_int_equal(vq_cluster_info(&cluster, 1, 4)->expected_votes, 5); /* what 4 said, nobody believes */
+    /* Overrides the 4 that node 4 has announced. */
+    assert_int_equal(vq_cluster_info(&cluster, 1, 4)->expected_votes, 5);
 }
 
 TEST(setting_node_votes_succeeds_only_if_quorum_is_kept)
@@ -519,7 +519,7 @@ TEST(setting_node_votes_succeeds_only_if_quorum_is_kept)
                      CS_ERROR_INVALID_PARAM); /* 3 votes, quorum 4 */
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_VOTES, 2, UINT32_MAX), CS_ERROR_INVALID_PARAM);
     assert_string_equal(shown(3), "7 7 7 4 0x2");
-    assert_int_equal(ask_votes(1, VOTEQUORUM_SET_VOTES, 0, 3), CS_ERROR_OK); /* the device's */
+    assert_int_equal(ask_votes(1, VOTEQUORUM_SET_VOTES, 0, 3), CS_ERROR_OK); /* node ID 0 is the device */
     assert_int_equal(vq_cluster_info(&cluster, 3, 0)->device_votes, 3);
 }
 
@@ -563,7 +563,7 @@ static void leave(uint32_t id, uint32_t rest)
     vq_cluster_form(&cluster, rest);
 }
 
-/* With the numbers of the upstream daemon, allow_downscale and wait_for_all. */
+/* The expected numbers are those of upstream's daemon with allow_downscale and wait_for_all. */
 TEST(allow_downscale_lowers_expected_votes_on_a_clean_leave)
 {
     bring_up(3, downscale);
@@ -574,7 +574,7 @@ TEST(allow_downscale_lowers_expected_votes_on_a_clean_leave)
                         "NODELIST 1.9 [1 2]; PASS; REPORT 1 1.9 [1 2]; QUORUM 1 [1/1 2/1 3/2]; ");
     assert_string_equal(shown(1), "2 2 2 2 0x26");
     vq_cluster_told(&cluster, 1);
-    leave(2, 1); /* the barrier of three holds the quorum at two */
+    leave(2, 1); /* the barrier of 3 expected votes keeps the quorum at 2 */
     assert_string_equal(
         vq_cluster_told(&cluster, 1),
         "REPORT 0 1.9 [1 2]; QUORUM 0 [1/1 2/3 3/2]; NODELIST 1.13 [1]; PASS; REPORT 0 1.13 [1]; "
@@ -584,10 +584,10 @@ TEST(allow_downscale_lowers_expected_votes_on_a_clean_leave)
     vq_cluster_form(&cluster, 3);
     assert_string_equal(shown(1), "2 3 2 2 0x26");
     assert_string_equal(shown(2), "3 3 2 2 0x24");
-    assert_int_equal(cluster.nodes[1].stored, 3); /* the most that was ever expected, for the next start */
+    assert_int_equal(cluster.nodes[1].stored, 3); /* the highest value is saved for the next start */
 }
 
-/* Three are in everybody's list, two more only in their own. */
+/* Nodes 1 to 3 have only each other in their node lists. Nodes 4 and 5 list all five. */
 TEST(allow_downscale_lowers_quorum_when_unlisted_nodes_leave)
 {
     vq_cluster_init(&cluster, 5);
@@ -626,7 +626,9 @@ static void expect_four(struct votequorum_config *config)
     config->expected_votes = 4;
 }
 
-/* Spec 4.7: n events for n nodes; only nodes for which something changes announce it. */
+/*
+ * Each node whose value changes announces it, so clients get one event per node (votequorum.md section 4.7).
+ */
 TEST(reload_announces_votes_only_if_they_changed)
 {
     bring_up(3, NULL);
@@ -649,9 +651,10 @@ static void expect_five(struct votequorum_config *config)
     config->expected_votes = 5;
 }
 
-/* Node 1 reads a lower number before the others do. What they send about themselves, a moment later, counts
- * for them and for it: no node lowers its quorum for good, and none keeps the old one when all have read the
- * new number. */
+/*
+ * Node 1 reloads a lower number first, while the others keep announcing the old one. No node may keep a lower
+ * quorum at that point, and all must lower it once every node has reloaded.
+ */
 TEST(expected_votes_drop_only_after_all_nodes_have_reloaded)
 {
     bring_up(3, expect_five);
@@ -704,7 +707,7 @@ TEST(reload_of_a_nodelist_without_the_local_node_is_ignored)
     assert_non_null(strstr(cluster.nodes[3].notes, "this node is missing from the nodelist"));
 }
 
-/* One node that is a majority is quorate before it has a ring, and does not invent one. */
+/* A node that is a majority by itself has quorum before it has a ring. */
 TEST(log_shows_no_ring_id_before_the_first_ring)
 {
     bring_up(1, NULL);

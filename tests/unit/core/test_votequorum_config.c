@@ -13,7 +13,7 @@ static struct votequorum_config config;
 static struct votequorum_settings settings;
 static struct votequorum_complaints complaints;
 
-/* Node 1 of two, one vote each. */
+/* Configures node 1 of two, with one vote each. */
 static int set_up(void **state)
 {
     (void)state;
@@ -107,10 +107,10 @@ TEST(device_votes_default_to_the_node_count_minus_one)
     with_device(true, 1);
     check_started();
     assert_int_equal(settings.device_votes, 1);
-    assert_int_equal(settings.own_expected_votes, 4); /* two of three nodes need the vote */
+    assert_int_equal(settings.own_expected_votes, 4); /* two of the three nodes need the device's vote */
     with_device(true, 9);
     check_started();
-    assert_int_equal(settings.own_expected_votes, 3); /* it rises when they are counted */
+    assert_int_equal(settings.own_expected_votes, 3); /* raised later, when the device's votes are counted */
     config.has_device = false;
     check_started();
     assert_int_equal(settings.device_votes, 0);
@@ -134,7 +134,7 @@ TEST(stored_expected_votes_are_a_lower_bound_at_startup)
     assert_int_equal(settings.own_expected_votes, 5);
 }
 
-/* Four damaged bytes would leave the node without quorum for good. */
+/* Otherwise a damaged ev_tracking file could leave the node without quorum for ever. */
 TEST(implausible_stored_expected_votes_are_reported_and_ignored)
 {
     config.expected_votes_tracking = true;
@@ -166,7 +166,7 @@ TEST(two_node_implies_wait_for_all_unless_set_explicitly)
 
 #define CONFLICTS " is on, which conflicts with quorum.device"
 
-/* All at once, then one less each time: which is reported first. */
+/* Starts with all conflicts, and removes one at a time, to check the order in which they are reported. */
 TEST(options_that_conflict_with_a_device_are_rejected_one_by_one)
 {
     with_device(false, 0);
@@ -238,7 +238,7 @@ TEST(auto_tie_breaker_disables_two_node)
     assert_int_equal(start(), Q_OK);
     assert_non_null(complaints.texts[0]);
     assert_false(settings.options.two_node);
-    assert_true(settings.options.wait_for_all); /* which two_node has implied before */
+    assert_true(settings.options.wait_for_all); /* still implied by the disabled two_node */
     assert_int_equal(settings.options.tie_breaker, VOTEQUORUM_TIE_BREAKER_LOWEST);
 }
 
@@ -281,7 +281,7 @@ TEST(tie_breaker_node_list_is_parsed_up_to_the_first_invalid_entry)
     assert_non_null(complaints.texts[0]);
 }
 
-/* ---- read again ---------------------------------------------------------------------------------------- */
+/* ---- reload ---- */
 
 TEST(reload_does_not_change_startup_only_options)
 {
@@ -329,7 +329,7 @@ TEST(reload_disables_a_device_without_votes_if_expected_votes_is_set)
     config.expected_votes = 3;
     assert_int_equal(update(), Q_OK);
     assert_false(settings.device_can_operate);
-    /* Without a device the key keeps its value. */
+    /* Removing the device leaves device_can_operate unchanged. */
     config.has_device = false;
     assert_int_equal(update(), Q_OK);
     assert_false(settings.device_can_operate);
@@ -354,7 +354,7 @@ TEST(reload_without_the_local_node_keeps_all_settings)
     struct votequorum_settings before;
 
     check_started();
-    memcpy(&before, &settings, sizeof(before)); /* with its padding */
+    memcpy(&before, &settings, sizeof(before)); /* memcpy() also copies the padding */
     config.node_count = 0;
     config.two_node = true;
     assert_int_equal(update(), Q_ERR_INVALID);

@@ -23,7 +23,7 @@ FIXTURE(NULL, tear_down);
 
 #define ALL(count) ((1u << (count)) - 1)
 
-/* One vote of the device, timeout 4 s, 6 s in a synchronisation. */
+/* Configures a device with one vote, a timeout of 4 s, and a sync_timeout of 6 s. */
 static void with_device(struct votequorum_config *config)
 {
     config->has_device = true;
@@ -33,7 +33,7 @@ static void with_device(struct votequorum_config *config)
     config->device_sync_timeout_ms = 6000;
 }
 
-/* The device has as many votes as all nodes but one. */
+/* Configures a device with the default number of votes, which is the number of nodes minus one. */
 static void with_strong_device(struct votequorum_config *config)
 {
     with_device(config);
@@ -73,7 +73,7 @@ static enum cs_error ask_name(uint32_t id, enum votequorum_request_type type, co
     return vq_cluster_ask(&cluster, id, &request);
 }
 
-/* "expected highest total quorum flags". */
+/* Returns a node's status as "expected highest total quorum flags". */
 static const char *shown(uint32_t id)
 {
     static char text[128];
@@ -108,7 +108,7 @@ TEST(all_nodes_must_register_the_same_device_name)
     assert_int_equal(ask_name(1, VOTEQUORUM_REGISTER, "E"), CS_ERROR_EXIST);
     assert_int_equal(ask_name(2, VOTEQUORUM_REGISTER, "E"), CS_ERROR_EXIST);
     assert_int_equal(vq_cluster_info(&cluster, 2, 0)->flags, 0x2);
-    /* New nodes are told in a synchronisation, which registers nobody. */
+    /* A synchronisation tells other nodes the device's name, but does not register a device on them. */
     vq_cluster_form(&cluster, 3);
     assert_int_equal(vq_cluster_info(&cluster, 2, 0)->flags, 0x2);
     assert_int_equal(ask_name(2, VOTEQUORUM_REGISTER, "D"), CS_ERROR_OK);
@@ -155,7 +155,7 @@ TEST(empty_or_too_long_device_name_is_rejected)
     assert_string_equal(vq_cluster_info(&cluster, 2, 0)->device_name, name);
 }
 
-/* The answer comes when the registration has been delivered; meanwhile nobody else registers here. */
+/* While a registration is pending, a second one on the same node gets CS_ERROR_TRY_AGAIN. */
 TEST(registration_is_answered_only_after_the_ring_delivers_it)
 {
     bring_up(2, with_device);
@@ -183,8 +183,8 @@ TEST(poll_marks_the_device_alive_and_casts_its_vote)
 
     bring_up(2, with_device);
     ask_name(1, VOTEQUORUM_REGISTER, "D");
-    assert_int_equal(vq_cluster_ask(&cluster, 1, &old),
-                     CS_ERROR_MESSAGE_ERROR); /* the ring before the name */
+    /* A wrong ring ID is reported in preference to a wrong name. */
+    assert_int_equal(vq_cluster_ask(&cluster, 1, &old), CS_ERROR_MESSAGE_ERROR);
     assert_int_equal(ask_name(1, VOTEQUORUM_POLL, "X"), CS_ERROR_INVALID_PARAM);
     vq_cluster_poll(&cluster, 1, false);
     assert_string_equal(shown(1), "3 3 2 2 0xc2");
@@ -198,7 +198,7 @@ TEST(poll_marks_the_device_alive_and_casts_its_vote)
     vq_cluster_advance(&cluster, 3999);
     assert_string_equal(shown(1), "3 3 3 2 0x3c2");
     vq_cluster_advance(&cluster, 1);
-    assert_string_equal(shown(1), "3 3 2 2 0x242"); /* contact lost: registered, and master wins as before */
+    assert_string_equal(shown(1), "3 3 2 2 0x242"); /* timed out, but still registered with master_wins */
 }
 
 TEST(quorum_events_list_the_device_only_where_it_is_registered)
@@ -228,7 +228,7 @@ TEST(device_vote_counts_only_on_the_node_that_casts_it)
     assert_string_equal(shown(2), "3 3 1 2 0xc0");
 }
 
-/* Spec 9.1: three nodes, V 2, the vote on node 1 only, and master wins. */
+/* From votequorum.md section 9.1: three nodes, a device with two votes, and only node 1 has the vote. */
 TEST(master_wins_makes_a_partition_quorate_with_one_voting_device)
 {
     bring_up(3, with_strong_device);
@@ -243,7 +243,7 @@ TEST(master_wins_makes_a_partition_quorate_with_one_voting_device)
     vq_cluster_poll(&cluster, 2, false);
     assert_string_equal(shown(1), "5 5 4 3 0x3c2");
     assert_string_equal(shown(2), "5 5 2 3 0x2c2");
-    /* What node 2's device has allowed remains in force when the device is stopped. */
+    /* The master_wins setting of node 2 stays in force after its device has unregistered. */
     vq_cluster_device(&cluster, 2, VOTEQUORUM_UNREGISTER, 0);
     assert_string_equal(shown(2), "5 5 2 3 0x2");
     vq_cluster_poll(&cluster, 1, false);
@@ -276,10 +276,10 @@ TEST(sync_waits_for_the_poll_of_a_live_device)
     vq_cluster_told(&cluster, 2);
     vq_cluster_form(&cluster, 2);
     assert_string_equal(vq_cluster_told(&cluster, 2), "");
-    assert_true(cluster.nodes[2].reported_quorate); /* clients of the quorum service still see what was */
+    assert_true(cluster.nodes[2].reported_quorate); /* clients still see the old ring's quorum */
     vq_cluster_poll(&cluster, 2, true);
     assert_string_equal(vq_cluster_told(&cluster, 2), "PASS; ANSWER 1; REPORT 1 2.9 [2]; ");
-    /* A vote against ends the waiting too. */
+    /* A poll without a vote also ends the wait. */
     vq_cluster_form(&cluster, 2);
     vq_cluster_told(&cluster, 2);
     vq_cluster_poll(&cluster, 2, false);
@@ -353,9 +353,9 @@ TEST(poll_with_the_previous_ring_id_is_rejected)
 /* ---- withdrawn votes ----------------------------------------------------------------------------------- */
 
 /*
- * docs/spec/observed.md, "relapse": the broadcast of an ACK waits for the token when the ring is partitioned,
- * and is delivered after that of the NACK for the new ring. `keeps_stale`: with a transport that cannot drop
- * it.
+ * Checks the "relapse" of docs/spec/observed.md: the broadcast of a vote is still queued when the ring
+ * splits, and must not undo the withdrawal of that vote in the new ring. With `keeps_stale`, the old
+ * broadcast is delivered instead of dropped.
  */
 static void check_no_relapse(bool keeps_stale)
 {
@@ -364,7 +364,7 @@ static void check_no_relapse(bool keeps_stale)
     register_all();
     poll_all(false);
     vq_cluster_lose_token(&cluster, 3);
-    vq_cluster_poll(&cluster, 2, true); /* the broadcast stays behind */
+    vq_cluster_poll(&cluster, 2, true); /* its broadcast stays queued */
     vq_cluster_form(&cluster, 2);
     vq_cluster_told(&cluster, 2);
     vq_cluster_poll(&cluster, 2, false);
@@ -396,7 +396,7 @@ TEST(stale_broadcast_does_not_leave_peers_with_a_withdrawn_vote)
     assert_int_equal(vq_cluster_info(&cluster, 2, 2)->flags, 0xc0);
 }
 
-/* docs/spec/observed.md, "a confirmed NACK is not a withdrawn vote": here it is, without a token. */
+/* With upstream, "a confirmed NACK is not a withdrawn vote" (docs/spec/observed.md). With our core, it is. */
 TEST(vote_withdrawal_takes_effect_even_without_the_token)
 {
     bring_up(4, with_device);
@@ -451,7 +451,7 @@ static void reload_all(void)
     vq_cluster_run(&cluster);
 }
 
-/* A client has set the key. If the device gave way, a partition would cause split brain. */
+/* A client may set two_node at run time. If that overrode the device, a partition would cause split brain. */
 TEST(two_node_is_ignored_while_a_device_is_configured)
 {
     bring_up(3, with_device);
@@ -466,7 +466,7 @@ TEST(two_node_is_ignored_while_a_device_is_configured)
     assert_int_equal(ask_name(1, VOTEQUORUM_POLL, "D"), CS_ERROR_OK);
 }
 
-/* With the upstream daemon's answers. */
+/* The expected error codes are those of upstream's daemon. */
 TEST(device_that_conflicts_with_expected_votes_is_disabled)
 {
     bring_up(3, with_device);

@@ -35,7 +35,7 @@ struct combination {
     bool wait_for_all;
     bool last_man_standing;
     bool allow_downscale;
-    const char *tie_breaker; /* NULL: off; else auto_tie_breaker_node */
+    const char *tie_breaker; /* the value of auto_tie_breaker_node; NULL turns it off */
 };
 
 static uint32_t count_of(uint32_t mask)
@@ -53,7 +53,7 @@ static uint32_t everybody(const struct combination *c)
 static const uint32_t list_order[] = {2, 1, 4, 9};
 #define LIST "2 1 4 9"
 
-/* Which node decides a tie among those who were together; 0: none. */
+/* Returns the tie-breaker node among the nodes in the mask `together`, or 0 if there is none. */
 static uint32_t winner(const struct combination *c, uint32_t together)
 {
     if (c->tie_breaker == NULL)
@@ -73,7 +73,7 @@ static bool has(uint32_t mask, uint32_t node)
     return node != 0 && (mask >> (node - 1) & 1) != 0;
 }
 
-/* M1 */
+/* Rule M1: returns whether `part` has quorum when only its nodes boot. */
 static bool boots(const struct combination *c, uint32_t part)
 {
     bool has_list = c->tie_breaker != NULL && strcmp(c->tie_breaker, LIST) == 0;
@@ -87,7 +87,7 @@ static bool boots(const struct combination *c, uint32_t part)
     return 2 * count_of(part) > c->n || (has_list && 2 * count_of(part) == c->n);
 }
 
-/* M2: `part` of those who were together. */
+/* Rule M2: returns whether `part` keeps quorum when it splits off from `together`. */
 static bool survives(const struct combination *c, uint32_t part, uint32_t together)
 {
     uint32_t k = count_of(part);
@@ -96,7 +96,7 @@ static bool survives(const struct combination *c, uint32_t part, uint32_t togeth
     return c->two_node || 2 * k > n || (2 * k == n && has(part, winner(c, together)));
 }
 
-/* Does the window count the survivors again? */
+/* Returns whether last_man_standing recalculates the expected votes for `part`. */
 static bool has_window(const struct combination *c, uint32_t part)
 {
     return c->last_man_standing && (2 * count_of(part) > c->n || has(part, 1));
@@ -107,7 +107,7 @@ static bool keeps_old_quorum(const struct combination *c)
     return c->last_man_standing && c->allow_downscale;
 }
 
-/* M3 */
+/* Rule M3: returns whether `part` still has quorum after the window of last_man_standing. */
 static bool survives_window(const struct combination *c, uint32_t part)
 {
     bool by_tie = !c->two_node && 2 * count_of(part) == c->n;
@@ -115,7 +115,7 @@ static bool survives_window(const struct combination *c, uint32_t part)
     return survives(c, part, everybody(c)) && !(keeps_old_quorum(c) && by_tie && has_window(c, part));
 }
 
-/* M4: `part` of `quorate`, which was part of the whole. */
+/* Rule M4: returns whether `part` keeps quorum when the quorate side of the first split is split again. */
 static bool survives_second(const struct combination *c, uint32_t part, uint32_t quorate)
 {
     uint32_t k = count_of(part);
@@ -127,16 +127,16 @@ static bool survives_second(const struct combination *c, uint32_t part, uint32_t
         return survives(c, part, quorate);
     if (2 * k > c->n)
         return true;
-    if (has_window(c, quorate)) /* half of what is expected now, and not too many gone for the old quorum */
+    /* After the window, a tie needs half of `quorate`, and fewer nodes than the old quorum may have left. */
+    if (has_window(c, quorate))
         return 2 * k == count_of(quorate) && has(part, winner(c, quorate)) &&
                count_of(quorate) < k + c->n / 2 + 1;
-    /* Half, rounded down: in an odd cluster, which waits for all, the remaining majority is known to be
-     * gone. */
+    /* Otherwise, a tie needs exactly half of the whole cluster. */
     return 2 * k == c->n && has(part, winner(c, by_votes ? quorate : everybody(c))) &&
            count_of(by_votes ? quorate : everybody(c)) < k + c->n / 2 + 1;
 }
 
-/* ---- doing it ------------------------------------------------------------------------------------------ */
+/* ---- running the scenarios ---- */
 
 static void make(const struct combination *c)
 {
@@ -163,7 +163,7 @@ static void tell(const struct combination *c, const char *what, uint32_t first, 
     fail();
 }
 
-/* All nodes of the part, or none. */
+/* Returns whether all nodes of `part` have quorum or, if `quorate` is false, whether none has. */
 static bool is_as_wanted(uint32_t part, bool quorate)
 {
     return (vq_cluster_quorate(&cluster) & part) == (quorate ? part : 0);
@@ -239,7 +239,7 @@ static void check_combination(const struct combination *c)
     }
 }
 
-/* Valid: accepted by the daemon at the start, and not switched off (docs/spec/votequorum.md 1.1). */
+/* Returns whether the daemon accepts these options, and disables none of them (votequorum.md section 1.1). */
 static bool is_valid(const struct combination *c)
 {
     if (c->two_node && (c->tie_breaker != NULL || c->n != 2))
@@ -281,7 +281,7 @@ static void divide(const struct combination *c, uint32_t choice, uint32_t varian
         tell(c, "two sides", variant, choice);
 }
 
-/* Three divisions in a row, each in every way; before the last one a node may be restarted. */
+/* Tries every series of three partitions, with and without a restart of one node before the third. */
 TEST(no_series_of_partitions_lets_both_sides_win_the_tie)
 {
     static const char *const tie_breakers[] = {"lowest", "highest", LIST, "3"};
@@ -325,7 +325,7 @@ TEST(half_regains_quorum_by_tie_breaker_after_one_of_its_nodes_restarts)
 
 struct device_case {
     uint32_t n;
-    uint32_t votes; /* V */
+    uint32_t votes; /* the device's votes, which rule M6 calls V */
     bool wait_for_all;
     bool master_wins;
 };
@@ -341,7 +341,7 @@ static void bring_up_with_device(const struct device_case *c)
         config->has_wait_for_all = true;
         config->wait_for_all = c->wait_for_all;
         config->has_device = true;
-        config->has_device_votes = c->votes != c->n - 1; /* else it counts its votes itself */
+        config->has_device_votes = c->votes != c->n - 1; /* n - 1 is the default */
         config->device_votes = c->votes;
     }
     vq_cluster_start_all(&cluster, all);
@@ -354,7 +354,7 @@ static void bring_up_with_device(const struct device_case *c)
     assert_int_equal(vq_cluster_quorate(&cluster), all);
 }
 
-/* M6 */
+/* Rule M6: returns whether node `id` should have quorum, if the devices of the nodes in `casting` vote. */
 static bool wanted_with_device(const struct device_case *c, uint32_t part, uint32_t casting, uint32_t id)
 {
     uint32_t votes = count_of(part) + (has(casting, id) ? c->votes : 0);
@@ -380,8 +380,10 @@ static void check_part(const struct device_case *c, uint32_t part, uint32_t cast
         }
 }
 
-/* Cast during the synchronisation, withdrawn and cast again afterwards; nodes that wait for all get it back
- * only with all. */
+/*
+ * Checks quorum as the votes are cast, withdrawn and cast again. With wait_for_all, lost quorum would not
+ * return without all nodes, so the last two steps are skipped.
+ */
 static void check_votes(const struct device_case *c, uint32_t part, uint32_t casting)
 {
     bring_up_with_device(c);
@@ -394,7 +396,7 @@ static void check_votes(const struct device_case *c, uint32_t part, uint32_t cas
         poll_part(part, casting);
         check_part(c, part, casting);
     }
-    /* Devices fall silent. */
+    /* The devices stop polling, and time out. */
     vq_cluster_advance(&cluster, 30000);
     check_part(c, part, 0);
     vq_cluster_fini(&cluster);

@@ -66,15 +66,15 @@ GROUP_FIXTURE(make_sets, free_sets);
 struct rule_case {
     struct votequorum_options options;
     uint32_t node_count;
-    uint32_t here; /* masks */
+    uint32_t here; /* a mask of the present members; `previous` is a mask too */
     uint32_t previous;
-    uint32_t remembered; /* 0: never quorate by votes */
+    uint32_t remembered; /* the last membership that had a majority, or 0 */
     uint32_t own;        /* index of this node in the cluster */
     bool weighted;       /* node i has i votes instead of one */
     uint32_t device_votes;
     uint32_t own_flags;
-    bool allowed;        /* master wins, by our device, which may have ended since */
-    uint32_t peer_flags; /* of the lowest other voter */
+    bool allowed;        /* our device has allowed master_wins, even if it is gone now */
+    uint32_t peer_flags; /* the flags of the lowest other member */
     uint32_t own_expected;
     uint32_t quorum;
     bool waiting;
@@ -121,7 +121,7 @@ static uint32_t votes_here(const struct rule_case *c)
     return node_votes_here(c) + (device_votes_for_us(c) ? c->device_votes : 0);
 }
 
-/* R1 */
+/* Rule R1: returns the expected votes that this node should have. */
 static uint32_t wanted_expected(const struct rule_case *c)
 {
     uint32_t expected = c->own_expected;
@@ -138,7 +138,7 @@ static uint32_t heads(const struct rule_case *c)
 
 #define BARRIER 4
 
-/* R2: is `quorum` enough? */
+/* Rule R2: returns whether `quorum` is high enough. */
 static bool is_enough(const struct rule_case *c, uint32_t quorum)
 {
     if (2 * quorum <= votes_here(c))
@@ -154,7 +154,7 @@ static bool is_enough(const struct rule_case *c, uint32_t quorum)
     return true;
 }
 
-/* R2, R3 */
+/* Rules R2 and R3: returns the quorum that this node should have. */
 static uint32_t wanted_quorum(const struct rule_case *c)
 {
     uint32_t quorum = 1;
@@ -171,7 +171,7 @@ static uint32_t before(const struct rule_case *c)
     return c->remembered != 0 ? c->remembered : c->previous;
 }
 
-/* R6: the index of the node that wins ties; NODES_MAX: none. */
+/* Rule R6: returns the index of the node that wins ties, or NODES_MAX if there is none. */
 static uint32_t winner(const struct rule_case *c)
 {
     uint32_t seen = c->here | before(c);
@@ -213,7 +213,7 @@ static bool wins_by_tie_breaker(const struct rule_case *c, uint32_t expected)
     return half && count_of(before(c)) < count_of(c->here) + wanted_quorum(c) && wins_tie(c);
 }
 
-/* R7 */
+/* Rule R7: returns whether master_wins gives this node quorum. */
 static bool wins_by_master(const struct rule_case *c)
 {
     bool peer = count_of(c->here) > 1 && (c->peer_flags & MASTER) != 0 && (c->peer_flags & CAST) != 0;
@@ -236,7 +236,7 @@ static enum votequorum_reason wanted_reason(const struct rule_case *c)
     return wins_by_master(c) ? VOTEQUORUM_BY_MASTER_WINS : VOTEQUORUM_TOO_FEW;
 }
 
-/* ---- asking -------------------------------------------------------------------------------------------- */
+/* ---- calling the rules under test ---- */
 
 static struct votequorum_view view_of(const struct rule_case *c, struct votequorum_voter voters[NODES_MAX])
 {
@@ -310,7 +310,7 @@ static void check(const struct rule_case *c)
         fail_case(c, &verdict);
 }
 
-/* ---- everything ---------------------------------------------------------------------------------------- */
+/* ---- enumerating all cases ---- */
 
 static void check_questions(struct rule_case *c)
 {
@@ -328,7 +328,7 @@ static void check_questions(struct rule_case *c)
             }
 }
 
-/* Not asked for; asked for and over; asked for and not over yet. */
+/* Checks three states of wait_for_all: off, on with the wait over, and on while still waiting. */
 static void check_waiting(struct rule_case *c)
 {
     for (int wait = 0; wait < 3; wait++) {
@@ -376,11 +376,11 @@ static void check_options_without_device(struct rule_case *c)
         }
 }
 
-/* A device excludes two_node, auto_tie_breaker and allow_downscale: histories do not matter. */
+/* A device excludes two_node, auto_tie_breaker and allow_downscale, so earlier memberships do not matter. */
 static void check_devices(struct rule_case *c)
 {
     static const uint32_t states[] = {0, CAST, MASTER, CAST | MASTER};
-    const int gone = 4; /* has allowed master wins, and unregistered */
+    const int gone = 4; /* a fifth state: allowed master_wins, then unregistered */
     const uint32_t votes[] = {1, c->node_count - 1};
 
     memset(&c->options, 0, sizeof(c->options));
@@ -438,8 +438,7 @@ static bool side_is_quorate(struct rule_case *c, uint32_t here)
     return votequorum_decide(&view, c->question).quorate;
 }
 
-/* The purpose of the rules: of two sides of a cluster that was whole, at most one is quorate (two_node
- * aside). */
+/* Checks the purpose of all rules: without two_node, at most one side of a split cluster has quorum. */
 static void check_partition(struct rule_case *c)
 {
     const uint32_t all = (1u << c->node_count) - 1;
@@ -460,7 +459,7 @@ static void check_partition(struct rule_case *c)
         c->options.tie_breaker_node_count = 2;
         if (side_is_quorate(c, here))
             assert_false(side_is_quorate(c, all & ~here));
-        /* Nor if one of them re-forms its ring. */
+        /* The same must hold after one side has formed its ring again. */
         c->previous = here;
         if (side_is_quorate(c, here)) {
             c->previous = all;

@@ -138,7 +138,7 @@ TEST(registration_and_rename_encoding_matches_upstream_captures)
     assert_string_equal((char *)bytes + 271, "Other");
 }
 
-/* A message with every field set. */
+/* Sample messages of every type, with all fields set. */
 static const struct votequorum_message samples[] = {
     {.type = VOTEQUORUM_NODE_INFO, .u.node_info = {0x01020304, 0x11121314, 0x21222324, 0x31323334}},
     {.type = VOTEQUORUM_NODE_INFO, .u.node_info = {UINT32_MAX, 0, UINT32_MAX, UINT32_MAX}},
@@ -165,7 +165,7 @@ TEST(messages_round_trip_in_both_byte_orders)
 
             assert_int_equal(votequorum_message_decode(bytes, size, orders[order], &message), Q_OK);
             assert_memory_equal(&message, &samples[i], sizeof(message));
-            /* In the other byte order its id is not one of ours. */
+            /* Read in the wrong byte order, the message has an unknown ID. */
             assert_int_equal(votequorum_message_decode(bytes, size, orders[1 - order], &message),
                              Q_ERR_NOT_FOUND);
         }
@@ -181,7 +181,7 @@ TEST(big_endian_encoding_has_the_expected_bytes)
     assert_memory_equal(bytes, wanted, sizeof(wanted));
 }
 
-/* On the heap, so that reads beyond the end are detected. */
+/* Decodes from a heap copy of the exact size, so that a sanitizer catches any overread. */
 static enum q_err decode_cut(const uint8_t *bytes, size_t size)
 {
     uint8_t *cut = malloc(size > 0 ? size : 1);
@@ -203,7 +203,7 @@ TEST(truncated_messages_are_rejected)
 
         for (size_t cut = 0; cut < size; cut++) {
             assert_int_equal(decode_cut(bytes, cut), Q_ERR_INVALID);
-            /* Nor if its header says so. */
+            /* The message is also rejected if its header states the truncated size. */
             if (cut >= 16) {
                 uint8_t shorter[VOTEQUORUM_MESSAGE_SIZE_MAX];
 

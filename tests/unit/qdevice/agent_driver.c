@@ -51,7 +51,7 @@ static void print(struct agent_driver *driver, const char *format, ...)
     va_list arguments;
 
     if (used + 2 >= sizeof(driver->output))
-        return; /* a long run that is not read */
+        return; /* full; tests do not read such long output */
     used +=
         (size_t)snprintf(driver->output + used, sizeof(driver->output) - used, "%s", used > 0 ? "; " : "");
     va_start(arguments, format);
@@ -392,7 +392,7 @@ static const char *pass(struct agent_driver *driver, uint64_t ms, bool answered)
         uint32_t echo_seq = driver->echo_seq;
         char kept[AGENT_DRIVER_OUTPUT_SIZE];
 
-        assert(++steps < 100000); /* a deadline that is never dealt with */
+        assert(++steps < 100000); /* catches a deadline that never advances */
         if (agent_deadline_ms(driver->agent) > driver->now_ms)
             driver->now_ms = agent_deadline_ms(driver->agent);
         step(driver, &event);

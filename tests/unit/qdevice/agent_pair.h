@@ -19,7 +19,7 @@ extern uint64_t ring_seq, now_ms;
 
 struct agent_status status(uint32_t id);
 bool is_elected(uint32_t id);
-/* A message that is under way when the group changes is lost. */
+/* Tells both agents the members of their process group, and drops all undelivered messages. */
 void tell_group(void);
 void tell_ring(uint32_t id);
 void set_ring(bool whole);
@@ -27,21 +27,23 @@ void start(uint32_t id, uint32_t setting_s, bool damaged);
 void restart(uint32_t id);
 void receive(uint32_t id, const uint8_t *bytes, size_t size);
 bool deliver_from(uint32_t id);
-/* The rule that everything rests on. It must hold even if the other node restarts right now. */
+/*
+ * Asserts that if one node is elected, the other casts NO and has its promise on disk, to survive a restart.
+ */
 void check_safety(void);
-/* Delivers at most this many messages and results of writes. False: there were fewer. */
+/* Completes up to `count` message deliveries and disk writes. Returns false if there were fewer. */
 bool advance(unsigned count);
 void settle(void);
 void pass(uint64_t ms);
 void wait_for_election(void);
 void reach_arbiter(uint32_t id);
 void set_heuristics(uint32_t id, enum wire_heuristics result);
-/* Returns the refusal, if there is one. */
+/* Confirms on node `id` that `off_id` is off. Returns the reason for a refusal, or NULL. */
 const char *confirm_off(uint32_t id, uint32_t off_id);
 void assert_elected(uint32_t id);
 void assert_no_election(void);
 int tear_down(void **state);
-/* Both devices have just started, in one ring, and have not reached the arbiter. */
+/* Starts both devices in one ring, without a connection to the arbiter. */
 int set_up(void **state);
 
 #endif
