@@ -40,7 +40,10 @@ static uint32_t number(uint32_t below)
     return (state >> 8) % below;
 }
 
-/* Few enough that most are there, of all kinds. */
+/*
+ * Returns a random key name, which is sometimes invalid or protected. The set of names is small, so that most
+ * operations hit an existing key.
+ */
 static const char *random_name(void)
 {
     static char name[CMAP_NAME_MAX + 1];
@@ -104,7 +107,7 @@ static void on_change(cmap_handle_t handle, cmap_track_handle_t track, int32_t e
     notice->cookie = (uintptr_t)cookie;
     notice->event = event;
     snprintf(notice->name, sizeof(notice->name), "%s", name);
-    /* a type without length is what was in memory: the library says nothing of it */
+    /* The type of an empty value is ignored, because it is uninitialized in upstream's notifications. */
     put_value(notice, 0, new_value.len == 0 ? 0 : (int)new_value.type, new_value.data, new_value.len);
     put_value(notice, 1, old_value.len == 0 ? 0 : (int)old_value.type, old_value.data, old_value.len);
 }
@@ -137,7 +140,10 @@ static int compare_notices(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
-/* All events of one change; the order among trackers of one name is not guaranteed. */
+/*
+ * Compares the notifications that one change caused in both maps. They are sorted first, because the order
+ * among trackers of the same name is not guaranteed.
+ */
 static void check_notices(const char *name)
 {
     struct pollfd poll_fd = {.events = POLLIN};
@@ -254,7 +260,10 @@ static void do_iterate(void)
                 differ("delete while iterating", their_name, 0, 1);
         }
     } while (error == CS_OK);
-    /* The upstream daemon reports the deletion of a key under an iterator only when that has moved on. */
+    /*
+     * The upstream daemon reports the deletion of an iterator's current key only after the iterator has moved
+     * on.
+     */
     check_notices(prefix);
     if (cmap_iter_finalize(daemon_handle, their_iterator) != CS_OK ||
         cmap_iterator_remove(&store, &client, iterator) != CS_ERROR_OK)
@@ -292,7 +301,7 @@ static void do_track(void)
         differ("track", name, error, ours);
 }
 
-/* What the daemon has to begin with, as far as the names above touch it. */
+/* Copies the daemon's initial "totem." keys into our map, because random_name() can return some of them. */
 static void copy_keys(void)
 {
     cmap_iter_handle_t iterator;

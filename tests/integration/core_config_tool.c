@@ -16,7 +16,7 @@
 #include "core/config/config_start.h"
 #include "core/host/config_loader.h"
 
-/* Of Debian's libknet. */
+/* The crypto and compression plugins that Debian's libknet has. */
 static const char *const crypto_models[] = {"nss", "openssl", NULL};
 static const char *const compression_models[] = {"zlib", "lz4",   "lz4hc", "lzo2",
                                                  "lzma", "bzip2", "zstd",  NULL};
@@ -52,7 +52,7 @@ static void print_keys(const struct cmap_store *keys)
         print_key(name, &value);
 }
 
-/* Gives `now` the keys of the file, as at a reload. The status is cfg's answer. */
+/* Reloads the file at `path` into `now`. Returns the result code with which the cfg service would answer. */
 static int reload(struct config_loaded *now, const char *path, const struct config_plugins *plugins)
 {
     struct config_loaded next;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Loaded before a program (LD_PRELOAD), this makes its wall clock wrong by CLOCK_SHIFT_S seconds, which may
- * be negative. The kernel has no namespace for this clock. Clocks that cannot be set are unchanged.
- * Stateless; used by scenarios about wrong clocks.
+ * An LD_PRELOAD library that shifts a program's wall clock by CLOCK_SHIFT_S seconds, which may be negative.
+ * Scenarios about wrong clocks need it because the kernel has no namespace for the wall clock. Other clocks
+ * are unchanged.
  */
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -19,7 +19,7 @@ static long shift_s(void)
 
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
-    /* Not by the library's function, which is this one. */
+    /* Use the system call directly, because this function replaces libc's wrapper. */
     int result = (int)syscall(SYS_clock_gettime, clock, now);
 
     if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE))

@@ -11,21 +11,20 @@
  * It also sends whenever it has received something, which keeps the ring as busy as it can be. With PACE it
  * sends only that many messages per interval instead.
  * SIGHUP: send a burst of 64 KiB messages until the core refuses them for half a second.
- * SIGUSR2: be quiet, and say so. SIGTERM: leave cleanly and end.
+ * SIGUSR2: stop sending and print "quiet". SIGTERM: leave the group cleanly and exit.
  *
  * Lines:
- *   ready                                        signals may come
+ *   ready                                        the signal handlers are installed
  *   up <node>:<pid>                              connected, and the join has been asked for
  *   change <group's members> left <..> joined <..>    with reasons, as 1:10/3; "-" for none
  *   ring <node>.<seq> <members>
  *   message <node>:<pid> <number> <size>          or "damaged" instead of the size
  *   sent <number> <size>
- *   burst <count>                                so many messages were accepted
+ *   burst <count>                                the number of messages accepted
  *   quiet                                        nothing is sent any more
- *   error <call> <cs_error>                       other than "try again", and than those of a core that has
- *   gone
- *   down                                          the core has ended
- *   left                                          in order, after the last change
+ *   error <call> <cs_error>                      except "try again" and a lost connection
+ *   down                                         the core has exited
+ *   left                                         left the group cleanly; follows the last change
  */
 #define _GNU_SOURCE /* ppoll */
 
@@ -47,7 +46,11 @@
 #define RETRY_INTERVAL_MS 20
 #define BURST_SIZE 65536
 #define BURST_REFUSALS 25
-#define BURST_COUNT_MAX 96 /* more than a core can queue; a healthy ring would take them for ever */
+/*
+ * The longest burst, which is more than a core can queue. Without a limit, a burst on a healthy ring would
+ * never end.
+ */
+#define BURST_COUNT_MAX 96
 
 struct message {
     uint32_t node;
@@ -58,7 +61,7 @@ struct message {
 };
 
 static volatile sig_atomic_t talking;
-static volatile sig_atomic_t hushed; /* not said yet */
+static volatile sig_atomic_t hushed; /* "quiet" has yet to be printed */
 static volatile sig_atomic_t ending;
 static volatile sig_atomic_t burst_wanted;
 static uint32_t pace;
@@ -99,7 +102,7 @@ static uint64_t next_random(uint64_t *state)
     return *state;
 }
 
-/* What stands behind the head of a message with this seed. */
+/* Fills `bytes` with the payload that follows the header of a message with this seed. */
 static void fill(uint8_t *bytes, size_t size, uint64_t seed)
 {
     size_t at = 0;
@@ -212,9 +215,11 @@ static bool is_alive(const char *call, cs_error_t error)
     return true;
 }
 
-#define ONE_PIECE_MAX 1047552 /* what libcpg does not cut */
+/* The largest message that libcpg sends without fragmenting it. */
+#define ONE_PIECE_MAX 1047552
 
-#define MOST_BITS 14 /* of most sizes */
+/* Most message sizes fit in this many bits. */
+#define MOST_BITS 14
 
 static uint32_t choose_size(void)
 {
@@ -234,8 +239,8 @@ static uint32_t choose_size(void)
 }
 
 /*
- * An error of a message in pieces. When the core goes away within one, libcpg 3.1.7 returns whatever was in
- * its memory; the next call of this connection tells whether it has.
+ * The error from sending a fragmented message, held back until the next send shows that the core is still
+ * alive. If the core exits in the middle of such a message, libcpg 3.1.7 returns an uninitialized value.
  */
 static cs_error_t doubtful = CS_OK;
 
@@ -257,7 +262,7 @@ static bool talk(cpg_handle_t handle, uint32_t size)
         next_number++;
     } else if (head.size <= ONE_PIECE_MAX) {
         tell_error("mcast", error);
-    } else if (error != CS_ERR_INTERRUPT) { /* which it is when the group changes within a message */
+    } else if (error != CS_ERR_INTERRUPT) { /* expected if the group changes in mid-message */
         doubtful = error;
     }
     return true;
@@ -283,7 +288,11 @@ static bool talk_at_pace(cpg_handle_t handle, long interval_ns, struct timespec 
     return alive;
 }
 
-/* A single refusal may only mean that we are faster than the core reads; a full queue lasts. */
+/*
+ * Sends large messages until the core refuses BURST_REFUSALS in a row or has accepted BURST_COUNT_MAX. A
+ * single refusal does not prove a full queue, since we may just be sending faster than the core reads.
+ * Returns false if the core has gone.
+ */
 static bool burst(cpg_handle_t handle)
 {
     uint32_t first = next_number;
@@ -402,7 +411,7 @@ int main(int argc, char **argv)
     buffer = malloc(size_max > BURST_SIZE ? size_max : BURST_SIZE);
     if (buffer == NULL || size_max < 2 * sizeof(struct message))
         return 2;
-    /* Signals come while waiting and at no other time. */
+    /* Block the signals, so that they are delivered only inside ppoll(). */
     sigemptyset(&signals);
     sigaddset(&signals, SIGUSR1);
     sigaddset(&signals, SIGUSR2);

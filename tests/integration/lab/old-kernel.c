@@ -29,12 +29,15 @@
 #include <time.h>
 #include <unistd.h>
 
-/* On x86 and ARM, this is the highest number that Linux 3.10 has. */
+/* On x86 and ARM, this is the highest system call number that Linux 3.10 has. */
 #define LAST_CALL SYS_finit_module
 /* The private calls of 32-bit ARM, which are old, come after this number. */
 #define CALL_MAX 0xffff
 
-/* The offsets of what a filter can load. Of an argument it loads the low half, on a little-endian machine. */
+/*
+ * The offsets of the values that a seccomp filter can load. On a little-endian machine, ARGUMENT() selects
+ * the low 32 bits of an argument.
+ */
 #define CALL offsetof(struct seccomp_data, nr)
 #define ARGUMENT(index) (offsetof(struct seccomp_data, args) + (index) * sizeof(uint64_t))
 
@@ -42,7 +45,7 @@
 struct condition {
     uint32_t offset, mask, first, last;
 };
-#define CONDITION_LENGTH 4 /* instructions */
+#define CONDITION_LENGTH 4 /* in BPF instructions */
 
 static struct sock_filter filter[BPF_MAXINSNS];
 static unsigned short length;

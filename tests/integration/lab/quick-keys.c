@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * For LD_PRELOAD: every new RSA key is one on the curve P-256. A test that runs the certificate tools
- * hundreds of times to see how they write files would otherwise spend most of its time searching for RSA
- * primes.
+ * An LD_PRELOAD library that generates a P-256 key whenever an RSA key is requested. A test that runs the
+ * certificate tools hundreds of times to see how they write files would otherwise spend most of its time
+ * searching for RSA primes.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Prints, line by line and with the time of the monotonic clock, what votequorum tells its clients on this
- * node: ring, membership and quorate flag. It owns nothing of the cluster; the lab starts one per node and
- * reads its output. It reconnects when corosync goes away, so that one log covers a node's whole life. It
- * runs at a real-time priority where allowed, so that the time is that of the notification, not the time at
- * which a busy machine came to read it. (Beside real-time cores that flooded their rings, the difference was
- * 40 to 150 ms, with ring and verdict at the same instant; after a heal it looked as if two nodes were
- * quorate apart. At the cores' priority the same load shows 0 ms.)
+ * Prints votequorum's notifications on this node (ring, membership and quorate flag), one per line, with the
+ * time of the monotonic clock. The lab starts one watcher per node and reads its output. The watcher
+ * reconnects when corosync goes away, so that one log covers a node's whole life.
+ *
+ * It runs at real-time priority where allowed, to keep the timestamps accurate. At normal priority, busy
+ * real-time cores delayed it by 40 to 150 ms, which could look like a split brain after a partition healed.
  *
  * Lines: "<ns> up node=<id>", "<ns> ring id=<node>.<seq> nodes=<id,..>", "<ns> quorum quorate=<0|1>
  * members=<id,..>", "<ns> expected votes=<n>", "<ns> down".
@@ -48,7 +47,7 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
     }
 }
 
-/* Ids as text "1,2"; buf always ends up terminated. */
+/* Formats node IDs as "1,2" in `buf`, which is always NUL-terminated, and returns `buf`. */
 static const char *ids_text(char *buf, size_t size, const uint32_t *ids, size_t count)
 {
     size_t used = 0;
@@ -95,7 +94,7 @@ static void on_expected(votequorum_handle_t handle, uint64_t context, uint32_t v
     say("expected votes=%" PRIu32, votes);
 }
 
-/* Follow one connection until corosync closes it. */
+/* Prints the notifications of one connection until corosync closes it. */
 static void follow(votequorum_handle_t handle)
 {
     struct votequorum_info info;

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Reports when the machine, or its programs of ordinary priority, stood still. The lab starts one per
- * scenario; stalls.py has the consequences.
+ * Reports stalls of the whole machine, or of its programs of ordinary priority. The lab starts one witness
+ * per scenario, and stalls.py evaluates the output.
  *
- * Two threads keep sleeping for a moment, and report when a sleep took too long. One has the ordinary
- * priority of most programs under test; the other has a deadline, which the kernel puts above every real-time
- * priority, so that it is late only when the whole machine was stopped. (The highest real-time priority is
- * that of the cores under test: a core that spins would look like a paused machine.) Without the right to a
- * deadline there is no such witness.
+ * Two threads sleep briefly in a loop and report each sleep that took too long. One has ordinary priority,
+ * like most programs under test. The other uses SCHED_DEADLINE, which outranks every real-time priority, so
+ * it is late only if the whole machine was stopped. Real-time priority would not do: the cores under test
+ * have the highest one, and a spinning core would look like a paused machine. Without permission to use
+ * SCHED_DEADLINE, stalls of the machine are not reported.
  *
- * Lines: "<ns> <machine|programs> <ms>", the time being that of the monotonic clock at the end of the stall.
+ * Each line is "<ns> <machine|programs> <ms>", where <ns> is the monotonic time at the end of the stall.
  */
 #include <inttypes.h>
 #include <pthread.h>
@@ -23,11 +23,17 @@
 
 #define SLEEP_NS 20000000L
 #define TOO_LONG_NS 60000000U
-/* Processor time in each of its sleeps: far more than it needs, and little enough for many witnesses. */
+/*
+ * The CPU time reserved for the deadline thread in each period. It is far more than the thread needs, yet
+ * small enough for many witnesses to run at once.
+ */
 #define RUN_NS 400000U
 
-#define POLICY_DEADLINE                                                                                      \
-    6 /* of sched_setattr(2), for which Debian 12 has neither a function nor a usable header */
+/*
+ * The value of SCHED_DEADLINE for sched_setattr(2), for which Debian 12 has neither a wrapper nor a usable
+ * header.
+ */
+#define POLICY_DEADLINE 6
 
 struct sched_attributes {
     uint32_t size;
@@ -48,7 +54,7 @@ static uint64_t now_ns(void)
     return (uint64_t)ts.tv_sec * 1000000000U + (uint64_t)ts.tv_nsec;
 }
 
-/* Sleeps for ever, and reports when a sleep took too long. */
+/* Sleeps briefly in an endless loop, and reports each sleep that took too long. */
 static void watch(const char *who)
 {
     const struct timespec pause = {.tv_nsec = SLEEP_NS};

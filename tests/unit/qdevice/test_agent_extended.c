@@ -5,8 +5,8 @@
 #include "tests/unit/qdevice/agent_driver.h"
 #include "tests/unit/support/unit.h"
 
-static struct agent_driver d; /* large */
-static uint64_t number;       /* of the lease that is offered */
+static struct agent_driver d;
+static uint64_t number; /* the number of the extended lease that offer() grants */
 
 static void offer(uint32_t seconds, uint64_t ring_seq)
 {
@@ -44,7 +44,7 @@ static int tear_down(void **state)
 
 FIXTURE(set_up, tear_down);
 
-/* The arbiter says nothing more. */
+/* Asserts that the device casts YES for exactly `ms`, while the arbiter stays silent. */
 static void expect_yes_for(uint64_t ms)
 {
     while (ms > 1) {
@@ -97,7 +97,7 @@ TEST(plain_ack_ends_the_extended_lease_before_the_device_confirms)
     expect_yes_for(2500);
 }
 
-/* The arbiter takes the confirmation for the end of the lease, whichever ring it meant. */
+/* The arbiter treats any confirmation of an ordinary vote as the end of the lease, even for an old ring. */
 TEST(vote_for_an_earlier_ring_also_ends_the_extended_lease)
 {
     agent_driver_nodelist(&d, "1", 16);
@@ -201,7 +201,7 @@ TEST(any_new_ring_ends_the_extended_lease_of_a_multi_node_partition)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-/* The voter's own limit, for the case that the agent is blocked when the ring changes. */
+/* The voter enforces next_ring_until_ms by itself, in case the agent is blocked when the ring changes. */
 TEST(multi_node_partition_delays_a_new_ring_only_within_the_ordinary_lease)
 {
     assert_int_equal(d.next_ring_until_ms, 0); /* a lone node keeps its lease in a new ring */
@@ -255,7 +255,7 @@ TEST(corosync_hang_during_one_lease_does_not_interrupt_the_next)
     assert_null(strstr(d.output, "NO"));
 }
 
-/* The process group is how they tell each other that a lease has ended. */
+/* The devices use the process group to tell each other that a lease has ended. */
 TEST(device_in_a_four_node_cluster_joins_cpg_after_storing_the_lease_agreement)
 {
     tear_down(state);

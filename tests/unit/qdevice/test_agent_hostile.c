@@ -10,9 +10,9 @@
 #include "tests/unit/qdevice/agent_driver.h"
 #include "tests/unit/support/unit.h"
 
-static struct agent_driver d; /* large */
+static struct agent_driver d;
 
-/* docs/design/safety.md, several hosts: it casts NO, then introduces itself. */
+/* docs/design/safety.md requires this order if several arbiter hosts are configured. */
 TEST(vote_is_withdrawn_before_init_is_sent_to_another_arbiter)
 {
     agent_driver_init(&d, true);
@@ -39,8 +39,9 @@ TEST(vote_is_withdrawn_before_init_is_sent_to_another_arbiter)
     agent_driver_fini(&d);
 }
 
-/* The arbiter's reasons go into the log and to the terminal: no control characters, no half characters, no
- * overflow. */
+/*
+ * The arbiter's reason ends up in the log and on terminals, so it must be printable, valid UTF-8 and bounded.
+ */
 TEST(reason_text_from_the_arbiter_is_escaped_and_truncated)
 {
     static uint8_t words[WIRE_REASON_SIZE_MAX] = "a\n\x1b[2J\xff";

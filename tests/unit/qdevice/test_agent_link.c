@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How a device finds and reaches an arbiter, how often it tries, and what it says when it cannot. */
+/* Tests how a device finds and reaches an arbiter, how often it retries, and what it reports on failure. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 
 #define OURS true
 
-static struct agent_driver d; /* large */
+static struct agent_driver d;
 
 TEST(reconnect_delay_backs_off_with_jitter)
 {
@@ -37,7 +37,7 @@ TEST(reconnect_delay_backs_off_with_jitter)
 /* An arbiter that vanished is found again within a second of its return. */
 TEST(connect_timeout_is_followed_by_a_retry_without_backoff)
 {
-    agent_driver_ready(&d, OURS); /* it has been reached before: 600 ms are enough to tell */
+    agent_driver_ready(&d, OURS); /* after one success, attempts time out in 600 ms */
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     agent_driver_pass(&d, 101);
     for (int i = 0; i < 20; i++) {
@@ -87,8 +87,7 @@ static void introduce(void)
     agent_driver_init_reply(&d, WIRE_ERROR_NONE);
 }
 
-/* A vote from an arbiter whose host has so many addresses; its newest answer is to a request sent just
- * now. */
+/* Connects to a host with `address_count` addresses, gets the vote, and exchanges echoes for a second. */
 static void granted_at(bool ours, uint32_t address_count)
 {
     agent_driver_init(&d, ours);
@@ -124,12 +123,13 @@ TEST(device_waits_the_whole_lease_if_it_cannot_fail_over)
     granted_at(OURS, 1);
     assert_null(strstr(agent_driver_pass(&d, 2499), "CLOSE"));
     agent_driver_fini(&d);
-    granted_at(!OURS, 2); /* it would take the new connection for a second node of the same number */
+    /* An upstream arbiter would refuse a second connection as a duplicate node ID. */
+    granted_at(!OURS, 2);
     assert_null(strstr(agent_driver_pass(&d, 2499), "CLOSE"));
     agent_driver_fini(&d);
 }
 
-/* The hosts are a and b; a has given this verdict, and has just answered for the last time. */
+/* Configures the hosts "a" and "b". Host "a", in this group, gives the verdict and answers for a second. */
 static void decided_by_group(uint64_t group, const char *members, enum wire_vote verdict)
 {
     agent_driver_init(&d, OURS);
@@ -219,7 +219,8 @@ TEST(preinit_offers_to_wait_only_if_the_node_does_not_need_the_vote)
         decided_by_group(cases[i].group, cases[i].members, cases[i].verdict);
         agent_driver_event(&d, AGENT_EV_DISCONNECTED);
         assert_int_equal(strstr(next_attempt(), "can wait") != NULL, cases[i].can_wait);
-        assert_string_equal(next_attempt(), "SEND PREINIT"); /* after a timeout it has waited enough */
+        /* After a timeout, it no longer offers to wait. */
+        assert_string_equal(next_attempt(), "SEND PREINIT");
         agent_driver_fini(&d);
     }
 }
@@ -233,7 +234,7 @@ TEST(reconnect_within_the_lease_does_not_wait_for_heuristics)
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     assert_true(next_attempt_reports());
     assert_int_equal(d.list_heuristics, WIRE_HEURISTICS_FAIL);
-    assert_false(next_attempt_reports()); /* the lease has ended, so they run first */
+    assert_false(next_attempt_reports()); /* the lease has ended, so heuristics run first */
     assert_non_null(strstr(d.output, "HEURISTICS"));
     agent_driver_fini(&d);
 }
@@ -249,7 +250,7 @@ TEST(paused_device_reads_pending_replies_before_failing_over)
     agent_driver_fini(&d);
 }
 
-/* Something else may listen there, or drop all but the first packets. */
+/* Another service may listen at that address, or a firewall may drop all but the first packets. */
 TEST(next_address_is_tried_when_a_handshake_fails)
 {
     agent_driver_init(&d, OURS);
@@ -323,7 +324,7 @@ static const char *why(void)
     return status.why;
 }
 
-/* The arbiter is still where it was: a name service that fails at the wrong moment does not cost the vote. */
+/* A DNS failure must not cost the vote while the arbiter is still at its old address. */
 TEST(last_known_address_is_used_when_dns_fails)
 {
     for (int silent = 0; silent < 2; silent++) {
@@ -360,8 +361,7 @@ TEST(last_known_address_is_used_when_dns_fails)
     }
 }
 
-/* If a certificate is refused, the arbiter says nothing: the device names the cause, so that nobody looks for
- * a broken cable. */
+/* An arbiter that refuses a certificate just hangs up, which must not be reported as a network failure. */
 TEST(status_distinguishes_a_refusing_arbiter_from_an_unreachable_one)
 {
     agent_driver_init(&d, OURS);
@@ -384,7 +384,9 @@ TEST(status_distinguishes_a_refusing_arbiter_from_an_unreachable_one)
     agent_driver_fini(&d);
 }
 
-/* The connection ends; how long does the device wait for the lookup of the next attempt? */
+/*
+ * Drops the connection, and returns how long the next attempt waits for DNS before it uses the old address.
+ */
 static uint64_t lookup_is_waited_for_ms(void)
 {
     uint64_t start_ms;
@@ -400,7 +402,9 @@ static uint64_t lookup_is_waited_for_ms(void)
     return d.now_ms - start_ms;
 }
 
-/* With no vote to lose, every other attempt waits for the name service: it may have a new address. */
+/*
+ * Once the vote is lost, every second attempt waits longer for DNS, since the arbiter may have a new address.
+ */
 TEST(slow_dns_gets_more_time_once_the_vote_is_lost)
 {
     uint64_t first_ms;
@@ -465,7 +469,7 @@ TEST(device_claims_to_be_sole_holder_only_while_voting_in_an_exact_half)
     }
 }
 
-/* Neither leaves a lease that slow heuristics could outlast. */
+/* In both cases the node has no lease left, so waiting for slow heuristics cannot cost it the vote. */
 TEST(heuristics_run_again_after_an_arbiter_change_or_a_corosync_restart)
 {
     granted_at(OURS, 1);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the device tells our arbiter, so that other nodes wait for it as long as they must, and no longer. */
+/*
+ * Tests what the device tells our arbiter, so that other nodes wait for it as long as they must, and no
+ * longer.
+ */
 #include <string.h>
 
 #include "tests/unit/qdevice/agent_driver.h"
@@ -7,7 +10,7 @@
 
 #define LEASE_NUMBER 7
 
-static struct agent_driver d; /* large */
+static struct agent_driver d;
 
 /* Node 1 is alone in ring 12, with an extended lease. */
 static int set_up(void **state)
@@ -31,7 +34,9 @@ static int tear_down(void **state)
 
 FIXTURE(set_up, tear_down);
 
-/* The next connection carries the end of the lease and no report, and is the last one. */
+/*
+ * Asserts that the device connects once more, reports only the end of its lease, and then stays disconnected.
+ */
 static void expect_report_of_end(void)
 {
     d.ended.count = 0;

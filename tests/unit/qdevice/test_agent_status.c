@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the device tells the administrator about its vote, in the status and in the log. */
+/* Tests what the device tells the administrator about its vote, in the status and in the log. */
 #include <string.h>
 
 #include "tests/unit/qdevice/agent_driver.h"
@@ -8,7 +8,7 @@
 #define assert_why(text) assert_string_equal(agent_driver_status(&d).why, text)
 #define assert_outlook(text) assert_string_equal(agent_driver_status(&d).without_arbiter, text)
 
-static struct agent_driver d; /* large */
+static struct agent_driver d;
 
 static int tear_down(void **state)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How the device votes in each situation, and that a YES ends with its lease. The heartbeat interval is 2000
- * ms, the lease 2500 ms, and the echo interval 500 ms.
+ * Tests how the device votes in each situation, and that a YES ends with its lease. The heartbeat interval is
+ * 2000 ms, the lease 2500 ms, and the echo interval 500 ms.
  */
 #include <string.h>
 
@@ -11,7 +11,7 @@
 #define OURS true
 #define UPSTREAM false
 
-static struct agent_driver d; /* large */
+static struct agent_driver d;
 
 static void granted(bool ours)
 {
@@ -51,7 +51,6 @@ TEST(echo_replies_renew_the_lease)
     agent_driver_fini(&d);
 }
 
-/* The lease counts from when the echo was sent, not from when its answer came. */
 TEST(lease_is_counted_from_the_echo_request_not_from_its_reply)
 {
     granted(OURS);
@@ -80,7 +79,7 @@ TEST(nack_is_confirmed_only_after_no_has_been_cast)
     agent_driver_fini(&d);
 }
 
-/* docs/spec/observed.md: votequorum may have turned the vote on again. */
+/* Upstream's votequorum can reinstate a withdrawn vote (docs/spec/observed.md), so NO is repeated. */
 TEST(repeated_nack_casts_no_again)
 {
     granted(OURS);
@@ -98,8 +97,7 @@ TEST(ack_for_a_previous_ring_is_confirmed_but_not_cast)
     agent_driver_fini(&d);
 }
 
-/* Meanwhile votequorum shows the former ring's answer: the voter of a stopped agent must end "nothing",
- * too. */
+/* While the device casts nothing, votequorum keeps the old ring's quorum, so that state must expire too. */
 TEST(wait_for_a_decision_on_a_new_ring_is_bounded_by_the_lease)
 {
     granted(OURS);
@@ -125,8 +123,9 @@ TEST(wait_for_a_decision_on_a_new_ring_is_bounded_despite_echo_replies)
     agent_driver_fini(&d);
 }
 
-/* The arbiter takes a confirmation for the end of the vote, whichever ring it knows from the list: heuristics
- * may be slow. */
+/*
+ * The arbiter treats a confirmed NACK as the end of the vote, even if it has not heard of the new ring yet.
+ */
 TEST(nack_for_a_previous_ring_casts_no_in_the_current_ring)
 {
     granted(OURS);
@@ -136,7 +135,7 @@ TEST(nack_for_a_previous_ring_casts_no_in_the_current_ring)
     agent_driver_fini(&d);
 }
 
-/* Votequorum no longer accepted it for the former ring. */
+/* After the ring change, votequorum rejects the NO for the old ring, so that cast proves nothing. */
 TEST(nack_interrupted_by_a_ring_change_is_cast_again_before_confirming)
 {
     uint64_t former;
@@ -155,8 +154,7 @@ TEST(nack_interrupted_by_a_ring_change_is_cast_again_before_confirming)
     agent_driver_fini(&d);
 }
 
-/* The synchronisation that NO should have ended waited for another member, and shows the answer from
- * before. */
+/* The synchronisation may still be waiting for another member, so votequorum still shows the old quorum. */
 TEST(no_vote_is_repeated_in_new_rings_until_votequorum_reports_quorum_loss)
 {
     granted(OURS);
@@ -178,7 +176,7 @@ TEST(ack_interrupted_by_a_ring_change_is_discarded)
     agent_driver_fini(&d);
 }
 
-/* The arbiter is about to decide again; echoes do not renew an old answer. */
+/* The arbiter is about to decide again, so echoes must not renew its old ACK. */
 TEST(lease_is_not_renewed_after_the_arbiter_defers_its_decision)
 {
     enum wire_vote asks[] = {WIRE_VOTE_ASK_LATER, WIRE_VOTE_WAIT_FOR_REPLY};
@@ -210,7 +208,7 @@ TEST(lease_is_still_renewed_after_a_no_change_reply)
     agent_driver_fini(&d);
 }
 
-/* quorum.device.timeout: 10 s by default, now 2.5 s; H is the same. */
+/* quorum.device.timeout drops from 10 s to 2.5 s, while the heartbeat interval stays the same. */
 TEST(changed_device_timeout_takes_effect_immediately)
 {
     granted(OURS);
@@ -241,8 +239,10 @@ TEST(device_casts_no_if_the_arbiter_does_not_decide_in_time)
     agent_driver_fini(&d);
 }
 
-/* The voter may report its own NO before the timer fires: the arbiter must still be told of the end, because
- * it does not repeat a grant. */
+/*
+ * The voter may report its own NO before the agent's timer fires. The agent must still close the connection,
+ * because the arbiter does not repeat an ACK within a session.
+ */
 TEST(lease_expiry_noticed_before_its_timer_fires_closes_the_connection)
 {
     granted(OURS);
@@ -291,7 +291,7 @@ static void reconnect(void)
     agent_driver_init_reply(&d, WIRE_ERROR_NONE);
 }
 
-/* The arbiter may have counted down the old lease: only a verdict of the new session starts a new one. */
+/* The arbiter may already be counting down the old lease, so only an ACK in the new session renews it. */
 TEST(reconnect_does_not_extend_the_lease_until_a_new_ack)
 {
     granted(OURS);
@@ -310,8 +310,7 @@ TEST(reconnect_does_not_extend_the_lease_until_a_new_ack)
     agent_driver_fini(&d);
 }
 
-/* A shorter timeout: by the new session's lease, the arbiter may give the vote away before the old lease
- * ends. */
+/* The arbiter goes by the new, shorter lease, and so may give the vote away before the old lease ends. */
 TEST(shorter_lease_of_a_new_session_also_limits_the_old_grant)
 {
     for (int again = 0; again < 2; again++) {
@@ -350,8 +349,10 @@ TEST(new_ring_while_disconnected_casts_no_at_lease_expiry)
     agent_driver_fini(&d);
 }
 
-/* The lease ends with the very message that brings a verdict: its session is over, and the next one starts
- * new numbers. */
+/*
+ * The lease has just expired when the vote arrives, so the session ends. The next one has new message
+ * numbers.
+ */
 TEST(vote_from_a_closed_session_is_not_confirmed_in_the_next)
 {
     granted(OURS);
@@ -395,14 +396,14 @@ TEST(vote_is_withdrawn_before_switching_to_another_arbiter)
 
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
     d.hold_casts = false;
-    agent_driver_reconnect(&d); /* back to the first */
+    agent_driver_reconnect(&d); /* back to the first host */
     assert_int_equal(agent_driver_status(&d).host, 0);
     assert_int_equal(d.cast, AGENT_CAST_NO);
     assert_int_equal(agent_driver_logged(&d, "lease has expired"), 0);
     agent_driver_fini(&d);
 }
 
-/* Its lease ended, so a rival may have the vote by now. */
+/* The node's lease has ended, so another node may have the vote by now. */
 TEST(node_whose_lease_expired_casts_no_at_once_in_a_new_ring)
 {
     agent_driver_ready(&d, OURS);
@@ -416,7 +417,7 @@ TEST(node_whose_lease_expired_casts_no_at_once_in_a_new_ring)
     agent_driver_fini(&d);
 }
 
-/* It waits for its first verdict, which someone withholds. The arbiter knows of no vote to wait for. */
+/* The arbiter knows of no vote that this node holds, and so would not make the other side wait for it. */
 TEST(quorate_node_that_never_got_a_vote_casts_no_at_once_in_a_new_ring)
 {
     agent_driver_ready(&d, OURS);
@@ -494,7 +495,7 @@ TEST(changing_the_port_reconnects_and_withdraws_the_vote)
     agent_driver_event(&d, AGENT_EV_CONNECTED);
     agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
     agent_driver_event(&d, AGENT_EV_SECURED);
-    assert_int_equal(d.cast, AGENT_CAST_NO); /* what the first one granted is not used beside it */
+    assert_int_equal(d.cast, AGENT_CAST_NO); /* the old arbiter's vote ends before INIT */
     agent_driver_fini(&d);
 }
 
@@ -572,8 +573,9 @@ TEST(losing_corosync_disconnects_from_the_arbiter_until_it_returns)
     agent_driver_fini(&d);
 }
 
-/* When a core's process has ended, its vote and its clients' answers have ended, too: nobody need wait for
- * either. */
+/*
+ * Once corosync has exited, the node has neither vote nor quorum, so the arbiter need not wait for a lease.
+ */
 TEST(corosync_exit_disconnects_cleanly_from_the_arbiter)
 {
     granted(OURS);
@@ -587,8 +589,7 @@ TEST(corosync_exit_disconnects_cleanly_from_the_arbiter)
     agent_driver_fini(&d);
 }
 
-/* Nobody can withdraw its vote, so there is no clean shutdown; and while it hangs, nobody is told its old
- * membership. */
+/* A hung corosync cannot withdraw the vote, so the close is not clean. Its old ring must not be reported. */
 TEST(device_stays_disconnected_while_corosync_hangs)
 {
     struct agent_status status;
@@ -604,7 +605,6 @@ TEST(device_stays_disconnected_while_corosync_hangs)
     agent_driver_fini(&d);
 }
 
-/* The core was only slow: the vote has not been lost meanwhile. */
 TEST(corosync_hang_shorter_than_the_lease_keeps_the_vote)
 {
     granted(OURS);
@@ -624,7 +624,7 @@ TEST(yes_is_cast_again_when_votequorum_reports_no_quorum)
     agent_driver_fini(&d);
 }
 
-/* Votequorum may have turned the vote on again since the NACK (docs/spec/observed.md). */
+/* Upstream's votequorum may have reinstated the vote since the NACK (docs/spec/observed.md). */
 TEST(shutdown_casts_no_again_even_after_a_nack)
 {
     granted(OURS);
@@ -633,7 +633,7 @@ TEST(shutdown_casts_no_again_even_after_a_nack)
     agent_driver_fini(&d);
 }
 
-/* The arbiter would take the confirmation for the end of a vote that is still cast. */
+/* The arbiter would treat the confirmation as the end of a vote that is still being cast. */
 TEST(nack_superseded_by_an_ack_is_not_confirmed)
 {
     granted(OURS);

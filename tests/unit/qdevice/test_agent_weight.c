@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which weight goes with the report of a ring. */
+/* Tests which weight the device sends with its report of a ring. */
 #include "common/base/array.h"
 #include "tests/unit/qdevice/agent_driver.h"
 #include "tests/unit/support/unit.h"

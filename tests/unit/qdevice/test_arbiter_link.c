@@ -62,8 +62,10 @@ static void connect_to_listener(void)
     assert_int_equal(connected, 1);
 }
 
-/* An arbiter that says PREINIT_REPLY and resets the connection: STARTTLS cannot be sent, and START_TLS
- * follows it. */
+/*
+ * If the arbiter resets the connection after PREINIT_REPLY, sending STARTTLS fails, but START_TLS still
+ * follows.
+ */
 TEST(starting_tls_on_a_failed_connection_is_a_no_op)
 {
     static const uint8_t starttls[] = {0, 2, 0, 0, 0, 8, 0, 0, 0, 4, 0, 0, 0, 1};

@@ -10,7 +10,7 @@
 #include "qdevice/logic/command_line.h"
 #include "tests/unit/support/unit.h"
 
-/* The arguments of `text`, each in brackets: "[ls][-l]"; "error N" if it is invalid. */
+/* Returns the parsed arguments in brackets, as in "[ls][-l]", or "error N" if the text is invalid. */
 static const char *parsed(const char *text)
 {
     static char result[1024];
@@ -47,7 +47,7 @@ TEST(quotes_and_backslashes_group_words_as_in_a_shell)
     assert_string_equal(parsed("a\\ b c\\\"d"), "[a b][c\"d]");
 }
 
-/* The upstream device loses it and everything after it. */
+/* Upstream's device drops an empty argument, and all arguments after it. */
 TEST(empty_quoted_argument_is_preserved)
 {
     assert_string_equal(parsed("a \"\" '' b"), "[a][][][b]");
@@ -84,7 +84,7 @@ TEST(too_many_arguments_are_refused)
     command_line_fini(&line);
 }
 
-/* Every text of up to six of these characters: no access outside its memory (the sanitizers check). */
+/* Parses every string of six of these characters. The sanitizers check for memory errors. */
 TEST(parser_is_memory_safe_for_all_short_inputs)
 {
     static const char letters[] = "a \"'\\\n";

@@ -9,7 +9,7 @@
 #define NODES(one, other) ((struct wire_numbers){2, {one, other}})
 #define NO_NODES ((struct wire_numbers){0})
 
-static struct agent_driver d; /* large */
+static struct agent_driver d;
 
 static int tear_down(void **state)
 {
@@ -20,7 +20,7 @@ static int tear_down(void **state)
 
 FIXTURE(NULL, tear_down);
 
-/* In ring 8, without the arbiter. `promised_to` is 0 if there is no promise on the disk. */
+/* Starts the device in ring 8, without an arbiter. `promised_to` is 0 if there is no promise on the disk. */
 static void start(uint32_t node_count, const char *members, uint32_t promised_to)
 {
     struct agent_event event = {
@@ -42,7 +42,7 @@ static void start_with_promise(void)
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
 }
 
-/* Returns the refusal, or "". */
+/* Confirms that `nodes` are off. Returns the reason for a refusal, or "". */
 static const char *request(struct wire_numbers nodes, bool is_forced)
 {
     struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off = {nodes, is_forced}};
@@ -187,7 +187,7 @@ TEST(confirm_off_does_not_override_a_nack_from_an_upstream_arbiter)
     expect(AGENT_OFF_DONE, AGENT_CAST_NO);
 }
 
-/* ---- by force ---- */
+/* ---- forcing the vote without the arbiter ---- */
 
 TEST(vote_cannot_be_forced_while_corosync_hangs_or_is_down)
 {

@@ -28,7 +28,7 @@ static void number(const char *name, enum key_type type, uint64_t value)
     assert_int_equal(keys_add_number(&keys, name, type, value), Q_OK);
 }
 
-/* The least that is valid: two nodes, ffsplit. */
+/* Sets the smallest valid configuration: two nodes, and the default algorithm ffsplit. */
 static int set_up(void **state)
 {
     (void)state;
@@ -114,8 +114,7 @@ TEST(error_names_each_missing_required_key)
     }
 }
 
-/* Also reported when the section is removed under a running device: this is not a wrong value that must be
- * corrected. */
+/* A running device also gets this message when its section is removed, so it must not call a value wrong. */
 TEST(missing_device_section_has_its_own_error_message)
 {
     remove_key("quorum.device.model");
@@ -206,8 +205,8 @@ TEST(lease_and_heartbeat_are_derived_from_the_token_timeout)
         uint32_t heartbeat, lease;
     } cases[] = {
         {3000, 3600, 0, 0, 4000, 5500},         /* the defaults */
-        {3000, 3600, 10000, 30000, 4000, 5500}, /* written into the file */
-        {3000, 3600, 60000, 0, 4000, 5500},     /* the timeout never lengthens it */
+        {3000, 3600, 10000, 30000, 4000, 5500}, /* the default timeouts, set explicitly */
+        {3000, 3600, 60000, 0, 4000, 5500},     /* a longer timeout does not extend the lease */
         {3000, 3600, 2500, 0, 2000, 2500},
         {3000, 3600, 5000, 0, 4000, 5000},
         {3000, 3600, 0, 5000, 3000, 4000},
@@ -232,8 +231,8 @@ TEST(lease_and_heartbeat_are_derived_from_the_token_timeout)
         assert_int_equal(timing->heartbeat_ms, cases[i].heartbeat);
         assert_int_equal(timing->lease_ms, cases[i].lease);
         assert_int_equal(timing->echo_ms, 500);
-        assert_true(timing->lease_ms + timing->hold_ms <
-                    timing->heartbeat_ms * 3 / 2); /* upstream's arbiter */
+        /* An upstream arbiter gives the vote away after 1.5 heartbeat intervals. */
+        assert_true(timing->lease_ms + timing->hold_ms < timing->heartbeat_ms * 3 / 2);
         device_config_fini(&config);
         for (size_t key = 0; key < 4; key++)
             if (values[key] != 0)
@@ -283,7 +282,7 @@ TEST(lms_with_wait_for_all_and_2nodelms_suggest_without_arbiter_always)
     remove_key(NET "algorithm");
     text(NET "algorithm", "2nodelms");
     expect_hint(true);
-    text(NET "without_arbiter", "300"); /* the administrator has chosen */
+    text(NET "without_arbiter", "300"); /* an explicit value silences the hint */
     expect_hint(false);
 }
 
@@ -376,7 +375,7 @@ TEST(malformed_heuristics_command_is_rejected)
     static const char *const bad[] = {"'/bin/false", "/bin/echo \"a", "/bin/true \\", "   "};
 
     text(HEURISTICS "mode", "on");
-    text(HEURISTICS "exec_good", "/bin/true 'a\nb'"); /* a newline is a blank */
+    text(HEURISTICS "exec_good", "/bin/true 'a\nb'"); /* a newline counts as a blank */
     accept();
     device_config_fini(&config);
     for (size_t i = 0; i < ARRAY_COUNT(bad); i++) {
@@ -418,7 +417,7 @@ TEST(subsystem_debug_level_overrides_the_global_one)
     device_config_fini(&config);
 }
 
-/* The log takes lines as they are. */
+/* The log does no escaping of its own. */
 TEST(invalid_values_are_escaped_in_messages)
 {
     text("logging.debug", "\x1b[31m\n");
@@ -461,7 +460,7 @@ TEST(node_id_zero_is_rejected)
     refuse("runtime.votequorum.this_node_id");
 }
 
-/* Nothing may be due again at the moment it is done. */
+/* An interval of zero would make the device spin. */
 TEST(zero_timeouts_are_raised_to_a_minimum)
 {
     limits.heartbeat_ms_min = 1;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Pre-election: two agents, wired together. Arrays are indexed by node ID. */
+/* Tests the pre-election with two connected agents (agent_pair.h). Arrays are indexed by node ID. */
 #include <string.h>
 
 #include "common/base/array.h"
@@ -112,7 +112,7 @@ TEST(simultaneous_proposals_elect_only_one_node)
     pass(DELAY_MS);
     assert_true(deliver_from(1));
     set_heuristics(2, WIRE_HEURISTICS_PASS); /* node 2 proposes */
-    assert_true(deliver_from(2));            /* an older message: node 1 proposes too */
+    assert_true(deliver_from(2));            /* an older message, so node 1 proposes too */
     settle();
     assert_elected(2);
 }
@@ -153,7 +153,7 @@ TEST(extended_lease_holder_is_elected_as_soon_as_the_peer_returns)
     assert_true(wire_numbers_have(&disk[1].ended, 7));
     assert_int_equal(status(2).extended_s, 0);
 
-    set_heuristics(1, WIRE_HEURISTICS_PASS); /* having held the lease counts only once */
+    set_heuristics(1, WIRE_HEURISTICS_PASS); /* the old lease does not decide the next election */
     wait_for_election();
     assert_elected(1);
 }
@@ -326,7 +326,7 @@ TEST(reload_during_a_partition_does_not_end_the_election)
     assert_no_election();
 }
 
-/* While it waited for the verdict, votequorum would go on counting the YES. */
+/* If the node waited for the arbiter's verdict instead, votequorum would keep counting its YES. */
 TEST(node_that_loses_its_elected_status_casts_no_immediately)
 {
     wait_for_election();
@@ -412,7 +412,7 @@ TEST(node_with_a_damaged_state_file_stays_blocked_while_the_peer_is_elected)
     wait_for_election();
     start(2, WIRE_FOREVER_S, true);
     assert_true(deliver_from(2));
-    agent_driver_nodelist(&d[2], "2", ring_seq - 1); /* votequorum's reports lag behind the group's */
+    agent_driver_nodelist(&d[2], "2", ring_seq - 1); /* votequorum lags behind the process group */
     settle();
     assert_elected(1);
     tell_ring(2);
@@ -420,7 +420,7 @@ TEST(node_with_a_damaged_state_file_stays_blocked_while_the_peer_is_elected)
     assert_elected(1);
 }
 
-/* ---- the override ---- */
+/* ---- confirm-off ---- */
 
 TEST(confirm_off_lets_the_unelected_node_vote_again)
 {
@@ -432,7 +432,7 @@ TEST(confirm_off_lets_the_unelected_node_vote_again)
     assert_non_null(confirm_off(2, 2));
     assert_non_null(confirm_off(2, 3));
     assert_non_null(strstr(confirm_off(2, 1), "cannot be reached"));
-    d[2].ours = false; /* ours would be asked first */
+    d[2].ours = false; /* Quorate's arbiter would have to agree first */
     reach_arbiter(2);
     assert_int_equal(d[2].cast, AGENT_CAST_NO);
     assert_null(confirm_off(2, 1));
@@ -447,7 +447,7 @@ TEST(election_after_a_mistaken_confirm_off_waits_for_the_new_disk_write)
     pass(DELAY_MS);
     while (disk[2].promise == 0)
         assert_true(advance(1));
-    set_ring(false); /* before node 1 has heard of it */
+    set_ring(false); /* before node 1 has heard of the promise */
     d[2].ours = false;
     reach_arbiter(2);
     assert_null(confirm_off(2, 1));
@@ -476,7 +476,7 @@ TEST(malformed_election_messages_are_ignored_and_logged_once)
     receive(2, proposal, 42);
     assert_false(status(2).promised);
     assert_int_equal(d[2].warning_count, warnings + 1);
-    tell_group(); /* this may be another version of the device */
+    tell_group(); /* a new member may run another version, so warn again */
     receive(2, proposal, 42);
     assert_int_equal(d[2].warning_count, warnings + 2);
     proposal[10] = 0x80;
@@ -484,7 +484,7 @@ TEST(malformed_election_messages_are_ignored_and_logged_once)
     assert_int_equal(d[2].storing.promise, UINT64_C(0x8000000000000007));
 }
 
-/* Every message of an election and its hand-over comes again, at each step of the next election. */
+/* Records each message of an election and a handover, and replays it at each step of a new election. */
 TEST(replayed_messages_never_make_an_election_unsafe)
 {
     struct agent_driver_multicast old[64];
@@ -533,7 +533,7 @@ static void suffer(unsigned number)
     check_safety();
 }
 
-/* Returns whether the second accident came before everything had settled. */
+/* Injects two faults into an election. Returns whether the second came before everything had settled. */
 static bool run_case(unsigned first_at, unsigned first, unsigned second_at, unsigned second)
 {
     bool was_busy;

@@ -15,7 +15,7 @@
 #define NS_PER_MS UINT64_C(1000000)
 #define DEADLINE_MS 20000
 #define COMMANDS_MAX 2
-#define MARK "897614" /* seconds that nobody else sleeps */
+#define MARK "897614" /* an unusual sleep time that marks our processes */
 
 struct fixture {
     qb_loop_t *loop;
@@ -53,7 +53,7 @@ static int setup(void **state)
     if (f == NULL || heuristics_new(false, 64, &f->heuristics) != Q_OK)
         return -1;
     f->loop = qb_loop_create();
-    /* Failed commands are tried again after the interval, and would then be taken for leftovers. */
+    /* A long interval prevents retries of failed commands, which would look like leftover processes. */
     f->config = (struct heuristics_config){.mode = HEURISTICS_SYNC,
                                            .timeout_ms = 10000,
                                            .sync_timeout_ms = 10000,
@@ -136,7 +136,6 @@ static enum wire_heuristics run(struct fixture *f, uint32_t timeout_ms)
 #define MANY_COMMANDS 60
 #define LONG_COMMAND_SIZE 4000
 
-/* More than the worker's socket takes at once. */
 TEST(command_list_larger_than_the_socket_buffer_is_run_completely)
 {
     static struct heuristics_exec execs[MANY_COMMANDS];
@@ -244,14 +243,14 @@ static bool has_worker(struct fixture *f)
     return each_process(is_worker) > 0;
 }
 
-/* The process sets its name only after it has started. */
+/* Returns the worker's PID. It has to wait, because the worker sets its name only after it has started. */
 static int worker(struct fixture *f)
 {
     assert_true(wait_for(f, has_worker, DEADLINE_MS));
     return each_process(is_worker);
 }
 
-/* Replaces # with an unusual time to sleep, which not even a second test run beside this one uses. */
+/* Adds a command, with each # replaced by a sleep time that is unique to this test run. */
 static void marked_command(struct fixture *f, const char *format)
 {
     char line[300];
@@ -284,7 +283,7 @@ TEST(one_failing_command_fails_the_run_and_kills_the_others)
     command(f, "/bin/false");
     configure(f);
     assert_int_equal(run(f, 10 * DEADLINE_MS), WIRE_HEURISTICS_FAIL);
-    /* It did not wait for the timeout, and the command still running is killed. */
+    /* The run did not wait for its timeout, and the command that was still running has been killed. */
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
@@ -471,7 +470,7 @@ TEST(commands_inherit_no_extra_file_descriptors)
 {
     struct fixture *f = *state;
 
-    /* Descriptors 0 to 2, and the one with which ls reads the directory. */
+    /* The four descriptors are 0 to 2, and the one with which ls reads the directory. */
     command(f, "/bin/sh -c \"test $(ls /proc/self/fd | wc -l) -eq 4\"");
     configure(f);
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);

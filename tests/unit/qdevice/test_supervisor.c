@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* When the voter is replaced, and when the core counts as hung. */
+/* Tests when the voter is replaced, and when the core counts as hung. */
 #include "qdevice/logic/supervisor.h"
 #include "qdevice/logic/timing.h"
 #include "tests/unit/support/unit.h"
 
 #define HUNG_MS 3100
 
-/* The supervisor, and what its actions have made of the world. */
+/* The supervisor, and a model of the voters that its actions control. */
 struct world {
     struct supervisor supervisor;
     uint64_t now_ms;
     bool has_successor;
     bool hung;
-    struct voting_command sent; /* to the present voter */
+    struct voting_command sent; /* the latest command that the present voter has received */
 };
 
 static struct supervisor_actions step(struct world *w, struct supervisor_event event)
@@ -104,7 +104,7 @@ TEST(stalled_voter_is_replaced_early_only_if_a_no_vote_is_pending)
     tell(&w, AGENT_CAST_NO);
     assert_true(happen(&w, SUPERVISOR_EV_TIME).start_successor);
 
-    /* A NO that has been cast is not due any more. */
+    /* Once the NO has been cast, the voter gets its normal deadline again. */
     answer(&w, true);
     assert_true(pass_time(&w).send);
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + 1500);
@@ -140,7 +140,7 @@ TEST(corosync_counts_as_hung_if_no_replacement_voter_can_connect)
         while (!pass_time(&w).tell_hung)
             happen(&w, SUPERVISOR_EV_SUCCESSOR_FAILED);
         assert_int_equal(w.now_ms - told_ms, HUNG_MS);
-        assert_int_equal(pass_time(&w).silent_ms, 0); /* it is logged only until then */
+        assert_int_equal(pass_time(&w).silent_ms, 0); /* the silence is no longer logged */
         answer(&w, true);
         assert_false(w.hung);
     }
@@ -190,7 +190,7 @@ static void explore(const struct world *before, unsigned depth)
                                         : move == ATTACH ? happen(&w, SUPERVISOR_EV_SUCCESSOR_ATTACHED)
                                                          : happen(&w, SUPERVISOR_EV_SUCCESSOR_FAILED);
 
-        /* A living voter may have connected since its last report: only a connected one may replace it. */
+        /* A live voter may be replaced only by a successor that has connected to corosync. */
         assert_int_equal(act.hand_over, move == DIE || move == ATTACH);
         assert_true(!act.hand_over || w.sent.poll);
         assert_int_equal(w.sent.sequence, w.supervisor.command.sequence);

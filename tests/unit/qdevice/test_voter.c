@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The voter's protocol, and its NO when time is up or the agent is gone; no core runs here, so every poll
- * fails. */
+/*
+ * Tests the voter's protocol, and its NO at a deadline or without the agent. With no corosync, all polls
+ * fail.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -19,7 +21,7 @@
 #include "tests/unit/support/unit.h"
 
 #define DEADLINE_MS 20000
-#define NEVER_MS 3600000 /* between two polls: none but those that are asked for */
+#define NEVER_MS 3600000 /* a poll interval so long that the voter never repeats a poll */
 
 static struct voter voter;
 
@@ -82,7 +84,7 @@ TEST(command_to_cast_nothing_is_confirmed_without_polling)
     assert_int_equal(voter_hear(&voter, &report), Q_ERR_AGAIN);
 }
 
-/* It is alive, but nothing is carried out. */
+/* The voter answers, but reports that the command was not carried out. */
 TEST(failed_poll_is_reported_as_not_accepted)
 {
     struct voting_report report;
@@ -189,7 +191,7 @@ TEST(voter_exits_when_the_device_closes_its_socket)
     hear();
     close(voter.fd);
     voter.fd = -1;
-    /* Without a core it has nothing left to do. */
+    /* Without corosync, the voter has no vote to withdraw, and exits. */
     assert_int_equal(waitpid(voter.pid, NULL, 0), voter.pid);
     assert_int_equal(voter_start(&voter, "Test", "/nonexistent/lock"), Q_OK);
 }
@@ -207,7 +209,7 @@ TEST(death_of_the_voter_is_reported_as_a_closed_connection)
 TEST(voter_ignores_sigterm_sigint_and_sighup)
 {
     tell(command(1, AGENT_CAST_NO));
-    hear(); /* it has set itself up */
+    hear(); /* its signal handling is set up by now */
     kill(voter.pid, SIGTERM);
     kill(voter.pid, SIGINT);
     kill(voter.pid, SIGHUP);
@@ -215,7 +217,7 @@ TEST(voter_ignores_sigterm_sigint_and_sighup)
     assert_int_equal(hear().number, 2);
 }
 
-/* As on Linux before 5.9, or in a container with an old seccomp profile. It cannot be undone. */
+/* Makes close_range() fail for good, as on Linux before 5.9 or under an old seccomp profile. */
 static bool disable_close_range(void)
 {
     struct sock_filter filter[] = {

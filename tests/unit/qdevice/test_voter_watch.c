@@ -76,7 +76,7 @@ static bool is_another_that_answers(void)
     return watch.voter.pid != former && has_answered();
 }
 
-/* Reaped by now, or, on a busy machine, about to be. */
+/* Waits for the process, unless it has been reaped already, and returns whether it is gone. */
 static bool has_ended(pid_t pid)
 {
     waitpid(pid, NULL, 0);
@@ -165,8 +165,10 @@ TEST(shutdown_kills_a_voter_frozen_by_sigstop)
     assert_int_equal(setup(state), 0);
 }
 
-/* A core that hangs: its socket accepts connections, but nobody answers. In a separate network namespace,
- * where no other test finds it. */
+/*
+ * A socket that poses as a hung corosync: it listens, but never answers. It is in a separate network
+ * namespace, where no other test finds it.
+ */
 static int hung_core = -1;
 
 static int setup_beside_hung_core(void **state)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the voter polls and when, without a process or a core: expiry of commands, rings the agent has not
- * reported, results. */
+/*
+ * Tests what the voter polls and when, without real processes: expiring commands, new rings and poll results.
+ */
 #include <stdio.h>
 
 #include "qdevice/logic/voting.h"
@@ -26,7 +27,7 @@ static int setup(void **state)
 
 FIXTURE(setup, NULL);
 
-/* What is polled now, at most once: "YES 8", "NO 12", "". */
+/* Makes the poll that is due, with this result. Returns it as "YES 8" or "NO 12", or "" if none is due. */
 static const char *polls(enum voting_result result)
 {
     struct voting_poll poll = {.yes = true}; /* must be overwritten */
@@ -58,7 +59,7 @@ static const char *ring(uint64_t seq, enum voting_result result)
     return polls(result);
 }
 
-/* Nothing is due before. */
+/* Asserts that the next deadline is in exactly `ms`, advances to it, and returns polls(). */
 static const char *wait_ms(uint64_t ms, enum voting_result result)
 {
     assert_int_equal(voting_deadline_ms(&voting, now_ms), now_ms + ms);
@@ -87,7 +88,7 @@ TEST(yes_vote_turns_into_no_at_its_deadline)
     assert_string_equal(tell(AGENT_CAST_YES, 8, false, VOTING_ACCEPTED), "YES 8");
 }
 
-/* The agent was stopped before the LAN was partitioned. */
+/* This is what happens if the agent is stalled when the network splits. */
 TEST(expired_yes_casts_no_in_the_newest_ring)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
@@ -97,7 +98,6 @@ TEST(expired_yes_casts_no_in_the_newest_ring)
     assert_string_equal(ring(20, VOTING_ACCEPTED), "NO 20");
 }
 
-/* The ring forms after the lease has ended. */
 TEST(ring_that_forms_after_lease_expiry_gets_no_at_once)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
@@ -105,7 +105,7 @@ TEST(ring_that_forms_after_lease_expiry_gets_no_at_once)
     assert_string_equal(ring(12, VOTING_ACCEPTED), "NO 12");
 }
 
-/* The agent was stopped while it waited for a verdict. */
+/* This is what happens if the agent stalls while it waits for a verdict. */
 TEST(undecided_vote_turns_into_no_at_its_deadline)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
@@ -185,7 +185,9 @@ TEST(changed_poll_interval_takes_effect_immediately)
     assert_string_equal(wait_ms(1250, VOTING_ACCEPTED), "YES 8");
 }
 
-/* It cast NO unasked before the agent was heard again: the device must stay alive for votequorum. */
+/*
+ * After the voter has cast NO by itself, it must keep polling, or votequorum would take the device for dead.
+ */
 TEST(voter_keeps_repeating_no_when_told_to_cast_nothing)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);

@@ -77,7 +77,8 @@ static void on_send(struct driver *driver, int slot, const uint8_t *bytes, size_
     char text[2048];
 
     assert(wire_decode(bytes, size, m));
-    assert(wire_has_required(m) || m->type == WIRE_INIT_REPLY); /* that one has what the INIT asked for */
+    /* An INIT_REPLY has the lists of supported messages and options only if the INIT had them. */
+    assert(wire_has_required(m) || m->type == WIRE_INIT_REPLY);
     switch (m->type) {
     case WIRE_VOTE_INFO:
         driver->vote_seq[slot] = m->seq;
@@ -181,7 +182,7 @@ static void carry_out(struct driver *driver, const struct actions *actions,
 
 static void step(struct driver *driver, const struct arbiter_event *event)
 {
-    struct actions actions; /* of its own: an answered PERSIST steps again in the middle */
+    struct actions actions; /* local, because answering a PERSIST calls step() again */
 
     actions_init(&actions, sizeof(struct arbiter_action));
     arbiter_step(driver->arbiter, event, &actions);

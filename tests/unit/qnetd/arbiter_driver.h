@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Drives an arbiter by hand: a test says what happens in one line, and reads the result as text. Every
- * message goes through the encoder and the decoder on its way in and out. A connection is identified by its
- * slot number, 1 to 15; the driver adds the generations.
+ * Drives an arbiter step by step. A test reports an event with one call, and gets the arbiter's output back
+ * as text. Every message passes through the encoder and the decoder. A test names a connection by a slot
+ * number from 1 to DRIVER_SLOTS - 1, from which the driver makes a unique connection ID.
  */
 #ifndef QUORATE_TESTS_UNIT_QNETD_ARBITER_DRIVER_H
 #define QUORATE_TESTS_UNIT_QNETD_ARBITER_DRIVER_H
@@ -14,42 +14,44 @@
 #define DRIVER_OUTPUT_SIZE 16384
 
 struct driver {
-    uint32_t origin; /* of the next connections */
+    uint32_t origin; /* the origin that driver_connect() reports */
     struct arbiter_settings settings;
     struct arbiter *arbiter;
     struct actions actions;
     uint64_t now_ms;
     uint64_t generation[DRIVER_SLOTS];
-    uint32_t vote_seq[DRIVER_SLOTS];   /* of the newest VOTE_INFO to that slot */
-    enum wire_vote vote[DRIVER_SLOTS]; /* in it */
+    uint32_t vote_seq[DRIVER_SLOTS];   /* the number of each slot's latest VOTE_INFO */
+    enum wire_vote vote[DRIVER_SLOTS]; /* the vote in each slot's latest VOTE_INFO */
     struct wire_extended extended[DRIVER_SLOTS];
-    struct wire_agreement proposed[DRIVER_SLOTS]; /* newest proposal to that slot */
-    const struct wire_device_state *state;        /* for driver_init_message; NULL: none */
+    struct wire_agreement proposed[DRIVER_SLOTS]; /* the latest proposal to each slot */
+    const struct wire_device_state *state;        /* sent in INIT, unless NULL */
     enum arbiter_persist_result persist_result;
-    uint64_t instance; /* not 0: devices are ours, with this instance and a lease of 2.5 s */
-    struct wire_tie_breaker tie_breaker; /* of driver_init_message; lowest unless set */
-    uint32_t heartbeat_ms;               /* of driver_init_message; 8000 unless set */
-    bool hold_persist;                   /* do not answer PERSIST */
+    /* Unless this is 0, INIT is that of Quorate's device, with this instance ID and a lease of 2.5 s. */
+    uint64_t instance;
+    struct wire_tie_breaker tie_breaker; /* sent in INIT; lowest by default */
+    uint32_t heartbeat_ms;               /* sent in INIT; 8000 by default */
+    bool hold_persist;                   /* PERSIST waits for driver_persisted() */
     uint32_t persist_count;              /* PERSIST actions so far */
     uint32_t forget_count;               /* FORGET actions so far */
-    char record[1024];                   /* the newest record, as text; also what FORGET leaves behind */
+    char record[1024];                   /* the record of the latest PERSIST or FORGET */
     uint32_t save_count;                 /* SAVE actions so far */
-    char saving[1024];                   /* the newest of them, as text; "" once it is answered */
+    char saving[1024];                   /* the record of the latest SAVE; "" once it is answered */
     uint64_t save_cluster_id, save_generation;
     uint64_t held_cluster_id;
     uint64_t held_generation;
-    uint64_t closed;                 /* bit per slot: the arbiter closed it */
-    struct wire_message message;     /* scratch */
-    char output[DRIVER_OUTPUT_SIZE]; /* of the last call: "1<VOTE_INFO ACK 1.8; 2<CLOSE ..." without notes */
-    char notes[DRIVER_OUTPUT_SIZE];  /* of the last call, one per line */
+    uint64_t closed;             /* a mask of the slots that the arbiter has closed */
+    struct wire_message message; /* the latest message from the arbiter, decoded */
+    /* The arbiter's output in the last call, by slot, such as "1<VOTE_INFO ACK 1.8; 2<CLOSE". */
+    char output[DRIVER_OUTPUT_SIZE];
+    char notes[DRIVER_OUTPUT_SIZE]; /* the log lines of the last call */
 };
 
 /*
- * Starts an arbiter with default settings but plain text allowed, and full knowledge of earlier grants. The
- * driver is static or zeroed; an arbiter that it already has is freed.
+ * Starts an arbiter with the default settings, optional TLS, and a complete record of earlier grants. The
+ * driver must be zeroed or previously initialised. Any arbiter that it already has is freed.
  */
 void driver_init(struct driver *driver);
-/* With these settings; `complete` as in ARBITER_EV_RESTORED. */
+/* Like driver_init(), but with these settings. `complete` is passed in ARBITER_EV_RESTORED. */
 void driver_init_with(struct driver *driver, const struct arbiter_settings *settings, bool complete);
 void driver_fini(struct driver *driver);
 
@@ -69,32 +71,37 @@ void driver_fini(struct driver *driver);
     }                                                                                                        \
     FIXTURE(driver_set_up, driver_tear_down)
 
-/* A grant record found at the start: these nodes were active and may hold a vote for lease_ms more. */
+/* Restores a grant record for cluster "C", in which these nodes may hold the vote for another `lease_ms`. */
 void driver_restore(struct driver *driver, const char *nodes, uint32_t lease_ms);
 
-/* With settings.shared: the store's answer to ACQUIRE ("0<ACQUIRE"). The cluster is ours, with this record;
- * or without one, or another arbiter's. */
+/*
+ * Answers ARBITER_ACT_ACQUIRE (with settings.shared): the cluster is ours, with a record as in
+ * driver_restore().
+ */
 const char *driver_acquired(struct driver *driver, const char *nodes, uint32_t lease_ms);
+
+/* Answers ARBITER_ACT_ACQUIRE without a record. Unless `ours`, another arbiter owns the cluster. */
 const char *driver_acquired_without(struct driver *driver, bool ours);
 
-/* Each returns driver->output: everything the arbiter sent, in order. */
+/* Each of the following functions gives the arbiter an event, and returns driver->output. */
 const char *driver_connect(struct driver *driver, int slot);
 const char *driver_disconnect(struct driver *driver, int slot, enum arbiter_disconnect how);
 const char *driver_message(struct driver *driver, int slot, const struct wire_message *message);
-/* The event of an undecodable message; seq 0: its number was not decoded either. */
+/* Reports an undecodable message. A `seq` of 0 means that even its sequence number is unknown. */
 const char *driver_undecodable(struct driver *driver, int slot, enum wire_type type, uint32_t seq);
 const char *driver_skipped(struct driver *driver, int slot, enum wire_error error);
-const char *driver_tls(struct driver *driver, int slot, const char *name); /* NULL: no certificate */
-/* With a certificate for the cluster `name` whose identity is this digit repeated; 0: without one. */
+/* Completes TLS with a client certificate for `name`, or without a certificate if that is NULL. */
+const char *driver_tls(struct driver *driver, int slot, const char *name);
+/* Like driver_tls(), with a cluster identity that repeats the hex digit `digit`. 0 means no identity. */
 const char *driver_tls_identity(struct driver *driver, int slot, const char *name, unsigned digit);
 const char *driver_tls_names(struct driver *driver, int slot, const char *const *names, size_t count);
-/* Time passes; deadlines are served when they fall due. */
+/* Advances the time by `ms`, and wakes the arbiter at each of its deadlines. */
 const char *driver_pass(struct driver *driver, uint64_t ms);
 const char *driver_persisted(struct driver *driver, enum arbiter_persist_result result);
-/* Any event that is not about a connection. */
+/* Sends an event that does not concern a connection. */
 const char *driver_event(struct driver *driver, struct arbiter_event *event);
 
-/* Ready-made messages. Lists are written "1,2". */
+/* These functions each send one message from the device in `slot`. A node list is a string such as "1,2". */
 const char *driver_preinit(struct driver *driver, int slot, const char *name);
 const char *driver_init_message(struct driver *driver, int slot, uint32_t node_id,
                                 enum wire_algorithm algorithm);
@@ -111,11 +118,11 @@ const char *driver_list(struct driver *driver, int slot, enum wire_node_list_typ
 const char *driver_ask(struct driver *driver, int slot);
 const char *driver_heartbeat(struct driver *driver, int slot, uint32_t heartbeat_ms); /* SET_OPTION */
 
-/* connect, preinit "C", init, config: a client that only lacks a membership. */
+/* Connects a node of cluster "C", and sends PREINIT, INIT and its configured nodes, but no membership. */
 void driver_join(struct driver *driver, int slot, uint32_t node_id, enum wire_algorithm algorithm,
                  const char *config);
 
-/* What the cluster "C" looks like now; NULL: forgotten. */
+/* Returns the arbiter's state of cluster "C", or NULL if it has none. */
 const struct cluster *driver_cluster(const struct driver *driver);
 enum grant_state driver_grant(const struct driver *driver, uint32_t node_id);
 

@@ -132,7 +132,7 @@ uint32_t split_decide(const struct split *split, struct verdict *verdict)
     return split_group(split, view.partitions[verdict->winner].ring.node_id - 1);
 }
 
-/* ---- going through them ---- */
+/* ---- enumerating splits ---- */
 
 static void each_reporting(struct split *split, void (*visit)(struct split *split))
 {
@@ -211,7 +211,7 @@ void split_each_history(struct split *split, void (*visit)(struct split *split))
     for (uint32_t group = 0; group < split->group_count; group++) {
         split->granted = split_group(split, group);
         visit(split);
-        split->granted &= ~split->granted + 1; /* one of them is enough */
+        split->granted &= ~split->granted + 1; /* keep only the group's lowest node */
         visit(split);
         split->keep_active_partition = false;
         visit(split);

@@ -19,15 +19,15 @@ struct split {
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;
     bool keep_active_partition;
-    bool disputed; /* every partition is */
+    bool disputed; /* marks every partition as disputed */
     bool recovering;
     uint32_t node_count;
-    uint32_t ids[SPLIT_NODES_MAX]; /* node ids, any order; split_init numbers them 1, 2, ... */
+    uint32_t ids[SPLIT_NODES_MAX]; /* in any order; split_init() sets 1, 2, ... */
     uint32_t group_count;
     uint32_t group_of[SPLIT_NODES_MAX];
-    uint32_t reporting; /* who reports to the arbiter */
+    uint32_t reporting; /* the mask of the nodes that report to the arbiter */
     enum wire_heuristics heuristics[SPLIT_NODES_MAX];
-    uint32_t granted; /* who was in the partition granted last */
+    uint32_t granted; /* the mask of the nodes that had the vote last */
 };
 
 struct split_view {
@@ -38,20 +38,24 @@ struct split_view {
     uint32_t ids[SPLIT_GROUPS_MAX][SPLIT_NODES_MAX];
 };
 
-/* One group, all report, heuristics undefined, nobody granted, tie-breaker lowest. */
+/*
+ * Sets up one group of nodes that all report, without heuristics or earlier grants, and tie-breaker lowest.
+ */
 void split_init(struct split *split, enum wire_algorithm algorithm, uint32_t node_count);
 
 /*
- * Nodes 1, 2, ... as written: U, P, F for heuristics undefined, pass, fail, D for one that does not report;
- * '|' between groups, '*' before a node that was granted last. "*UP|FD".
+ * Builds a split from a text such as "*UP|FD", with one letter for each node. U, P and F are nodes whose
+ * heuristics are undefined, pass or fail, and D is a disconnected node. '|' separates the groups, and '*'
+ * precedes a node that had the vote last.
  */
 void split_parse(struct split *split, enum wire_algorithm algorithm, const char *text);
 
-/* The view of it: groups in which nobody reports are not in it; the others in order of their lowest reporting
- * id. */
+/*
+ * Builds the algorithm's input. It has the groups with a reporting node, sorted by their lowest reporting ID.
+ */
 void split_to_view(const struct split *split, struct split_view *out);
 
-/* What the algorithm decides, as a mask; 0: nobody. Fills `verdict`. */
+/* Runs the algorithm, and fills in `verdict`. Returns the mask of the winners, or 0 if nobody wins. */
 uint32_t split_decide(const struct split *split, struct verdict *verdict);
 
 uint32_t split_group(const struct split *split, uint32_t group);
@@ -67,8 +71,10 @@ void split_each_heuristics(struct split *split, void (*visit)(struct split *spli
 /* Calls visit for each tie-breaker: lowest, highest, each node, and one that is not a node. */
 void split_each_tie_breaker(struct split *split, void (*visit)(struct split *split));
 
-/* Calls visit with nobody, each group, one node of each group, and everybody as granted last; flag off and
- * on. */
+/*
+ * Calls `visit` for each set of previous holders (none, all, each group, one node of each group), with
+ * keep_active_partition on, and for some of them with it off.
+ */
 void split_each_history(struct split *split, void (*visit)(struct split *split));
 
 #endif

@@ -34,8 +34,8 @@ TEST(stale_id_does_not_find_the_connection_that_reuses_its_slot)
     assert_null(connection_table_get(&table, UINT64_MAX));
     drop(first);
     again = add();
-    assert_true((uint32_t)again == (uint32_t)first);  /* the slot is used again, */
-    assert_null(connection_table_get(&table, first)); /* the id is not */
+    assert_true((uint32_t)again == (uint32_t)first);  /* the slot is reused */
+    assert_null(connection_table_get(&table, first)); /* but the old ID is no longer valid */
     drop(again);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the upstream arbiter does wrong, tried on ours: one test for each defect that takes more than one
- * module to show. The U and P numbers are those of docs/spec/defects.md, which lists them all.
+ * Checks that our arbiter lacks the defects of upstream's, with one test for each defect that involves more
+ * than one module. The U and P numbers are from docs/spec/defects.md. H is the heartbeat interval.
  */
 #include <stdio.h>
 #include <string.h>
@@ -21,7 +21,7 @@ static struct driver d;
 
 DRIVER_FIXTURE(d);
 
-/* Time passes while these slots send echoes; all that was sent. */
+/* Advances the time while these slots, given as digits, send echoes. Returns the output of the timers. */
 static const char *pass_alive(uint64_t ms, const char *slots)
 {
     static char all[8192];
@@ -38,7 +38,7 @@ static const char *pass_alive(uint64_t ms, const char *slots)
     return all;
 }
 
-/* Nodes 1 .. count together in ring 1.8, all with ACK. Slot = node id. */
+/* Connects nodes 1 to `count` in ring 1.8, until all have the vote. Each node's slot is its ID. */
 static void whole_cluster(enum wire_algorithm algorithm, int count, enum wire_heuristics heuristics)
 {
     char nodes[32] = "1";
@@ -55,8 +55,7 @@ static void whole_cluster(enum wire_algorithm algorithm, int count, enum wire_he
     }
 }
 
-/* A 2/2 split of four nodes under ffsplit, tie-breaker lowest: 1 and 2 have the vote, 3 and 4 confirmed their
- * NACK. */
+/* Splits four nodes in half. Nodes 1 and 2 get the vote, and nodes 3 and 4 confirm their NACK. */
 static void split_evenly(enum wire_algorithm algorithm, enum wire_heuristics heuristics)
 {
     whole_cluster(algorithm, 4, heuristics);
@@ -70,7 +69,7 @@ static void split_evenly(enum wire_algorithm algorithm, enum wire_heuristics heu
 
 /* ---- safety ---- */
 
-/* Defect U1. Upstream's: ACK to node 2 after 1.5 H, while node 1 keeps its own until 2 H. */
+/* Defect U1: upstream gives node 2 the vote after 1.5 heartbeats, while node 1 keeps its own for 2. */
 TEST(other_partition_waits_until_the_vote_of_a_silent_holder_expires)
 {
     whole_cluster(FF, 2, U);
@@ -81,8 +80,7 @@ TEST(other_partition_waits_until_the_vote_of_a_silent_holder_expires)
 }
 
 /*
- * Defect U7. S26: the link of one of the holders dies; the upstream arbiter ACKs the other partition while
- * node 2 holds its ACK.
+ * Defect U7: when one holder disconnects, upstream gives the other side the vote while node 2 still has it.
  */
 TEST(lms_revokes_before_granting_when_a_holder_disconnects)
 {
@@ -90,11 +88,11 @@ TEST(lms_revokes_before_granting_when_a_holder_disconnects)
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
     assert_int_equal(driver_grant(&d, 3), GRANT_NONE);
     assert_string_equal(driver_quorum(&d, 3, "3,4", false), "3<NODE_LIST_REPLY NACK 3.12");
-    assert_int_equal(driver_grant(&d, 2), GRANT_HELD); /* told NACK, and not confirmed yet */
+    assert_int_equal(driver_grant(&d, 2), GRANT_HELD); /* the NACK is not confirmed yet */
     assert_non_null(strstr(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12"));
 }
 
-/* Defect U7. S27: heuristics fail at the holder; upstream's ACKs the other side while it still casts. */
+/* Defect U7: when the holder's heuristics fail, upstream gives the other side the vote before revoking it. */
 TEST(lms_revokes_before_granting_when_heuristics_change)
 {
     whole_cluster(LMS, 2, U);
@@ -108,10 +106,7 @@ TEST(lms_revokes_before_granting_when_heuristics_change)
     assert_string_equal(driver_confirm(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-/*
- * Defect U8. S33: node 2, compared with what node 1 had reported before, gets an ACK, then node 1 gets one
- * too.
- */
+/* Defect U8: upstream compares node 2 with node 1's outdated report, and so gives both nodes the vote. */
 TEST(two_node_lms_never_acks_both_sides_of_a_split)
 {
     whole_cluster(TWO, 2, U);
@@ -121,19 +116,19 @@ TEST(two_node_lms_never_acks_both_sides_of_a_split)
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-/* Defect U21. */
+/* Covers defect U21 of docs/spec/defects.md. */
 TEST(vote_of_a_killed_device_is_not_reassigned_before_it_expires)
 {
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(7000, "12"), "");
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_EOF), "");
-    assert_null(strstr(pass_alive(10999, "2"), "VOTE_INFO")); /* 1.25 H = 10 s, and a margin */
+    assert_null(strstr(pass_alive(10999, "2"), "VOTE_INFO")); /* the vote may last 10 s, plus a margin */
 }
 
 /* ---- which clients count ---- */
 
-/* Defect U2. S17 on the whole machine: the partner's candidate sees the new value at once. */
+/* Defect U2: one node's new heuristics must count for the other nodes of its partition too. */
 TEST(heuristics_change_immediately_affects_the_whole_partition)
 {
     split_evenly(FF, PASS);
@@ -144,7 +139,7 @@ TEST(heuristics_change_immediately_affects_the_whole_partition)
     assert_string_equal(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12");
 }
 
-/* Defect U3. S7b. */
+/* Covers defect U3 of docs/spec/defects.md. */
 TEST(disconnected_node_no_longer_counts_for_its_partition)
 {
     split_evenly(FF, U);
@@ -152,10 +147,7 @@ TEST(disconnected_node_no_longer_counts_for_its_partition)
     assert_string_equal(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12");
 }
 
-/*
- * Defect U4. S16: node 2 withholds its confirmation of a NACK when it is about to win; nobody may lose an ACK
- * because of that.
- */
+/* Defect U4: node 2 confirms an old NACK only after it has become the winner, and must still get its ACK. */
 TEST(late_nack_confirmation_does_not_suppress_a_later_ack)
 {
     uint32_t late;
@@ -170,7 +162,9 @@ TEST(late_nack_confirmation_does_not_suppress_a_later_ack)
     assert_string_equal(driver_confirm(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-/* Defect U11. S24: with the sender's old data a healthy rejoin gets NACK, then ACK. */
+/*
+ * Defect U11: upstream uses the sender's old report, so a node that rejoins first gets a NACK, then an ACK.
+ */
 TEST(no_node_gets_a_nack_when_partitions_merge)
 {
     whole_cluster(LMS, 3, U);
@@ -184,14 +178,14 @@ TEST(no_node_gets_a_nack_when_partitions_merge)
         assert_int_equal(driver_grant(&d, node), GRANT_HELD);
 }
 
-/* Defect U12. S26 step 1, S31: the winners leave, and the losers are told without asking. */
+/* Defect U12: when the winner leaves, the loser must get the vote without having to ask. */
 TEST(loser_gets_an_ack_when_the_winner_shuts_down)
 {
     static const enum wire_algorithm algorithms[] = {LMS, TWO};
 
     for (int i = 0; i < 2; i++) {
         driver_init(&d);
-        d.instance = 77; /* ours: a clean shutdown ends the vote under either */
+        d.instance = 77; /* Quorate's device, whose clean shutdown always ends its vote */
         whole_cluster(algorithms[i], 2, U);
         driver_membership(&d, 2, "2", 2, 12, U);
         driver_membership(&d, 1, "1", 1, 12, U);
@@ -200,7 +194,7 @@ TEST(loser_gets_an_ack_when_the_winner_shuts_down)
     }
 }
 
-/* DET: after a split the same nodes hold the vote, in whatever order the reports came and were confirmed. */
+/* Asserts that the same nodes get the vote after a split, whatever the order of reports and confirmations. */
 static void check_any_order(enum wire_algorithm algorithm, bool keep_active, const char *const memberships[4])
 {
     uint32_t first = UINT32_MAX;
@@ -231,7 +225,7 @@ static void check_any_order(enum wire_algorithm algorithm, bool keep_active, con
     }
 }
 
-/* Defects U7 and U11. */
+/* Covers defects U7 and U11 of docs/spec/defects.md. */
 TEST(decision_is_independent_of_the_order_of_reports)
 {
     static const char *const splits[][4] = {{"1,2", "1,2", "3,4", "3,4"},
@@ -252,7 +246,7 @@ TEST(decision_is_independent_of_the_order_of_reports)
 
 /* ---- half-initialised clients: U13, P1, P8, P11 ---- */
 
-/* Defects U13 and P8. */
+/* Covers defects U13 and P8 of docs/spec/defects.md. */
 TEST(client_that_reports_no_membership_does_not_block_the_decision)
 {
     driver_connect(&d, 3);
@@ -265,7 +259,7 @@ TEST(client_that_reports_no_membership_does_not_block_the_decision)
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 8, U), "2<VOTE_INFO ACK 1.8"));
 }
 
-/* Defects P1 and P11. */
+/* Covers defects P1 and P11 of docs/spec/defects.md. */
 TEST(client_without_a_membership_is_unaffected_when_another_disconnects)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_TEST, FF, TWO, LMS};
@@ -296,7 +290,7 @@ TEST(client_without_a_membership_is_unaffected_when_another_disconnects)
 
 /* ---- lists ---- */
 
-/* Defect U14. [1,1,1] of four is one node, and [1,7,8] is one configured node. */
+/* Defect U14: in a cluster of nodes 1 to 4, the lists "1,1,1" and "1,7,8" each count as one node. */
 TEST(duplicate_and_unconfigured_ids_in_a_membership_are_not_counted)
 {
     static const char *const lists[] = {"1,1,1", "1,7,8", "1,7,7,8,1"};
@@ -314,7 +308,7 @@ TEST(duplicate_and_unconfigured_ids_in_a_membership_are_not_counted)
     }
 }
 
-/* Defect U14. */
+/* Covers defect U14 of docs/spec/defects.md. */
 TEST(duplicate_ids_in_the_configured_list_are_counted_once)
 {
     driver_join(&d, 1, 1, FF, "1,2,2,2,2,1");
@@ -325,10 +319,7 @@ TEST(duplicate_ids_in_the_configured_list_are_counted_once)
 
 /* ---- waiting ---- */
 
-/*
- * Defect U15. Node 1 keeps reporting that all are together; the rest is two of three. Decided after 2 H, and
- * delivered at once.
- */
+/* Defect U15: node 1 still reports all three nodes, while nodes 2 and 3 report a ring without it. */
 TEST(conflicting_memberships_are_decided_after_two_heartbeats)
 {
     whole_cluster(LMS, 3, U);
@@ -351,26 +342,26 @@ TEST(repeated_messages_do_not_extend_the_wait_for_matching_memberships)
         driver_membership(&d, 3, "2,3", 2, 12, U);
         driver_quorum(&d, 1, "1,2,3", true);
     }
-    assert_string_equal(driver_confirm(&d, 1), ""); /* it has just said that it is quorate */
+    assert_string_equal(driver_confirm(&d, 1), ""); /* node 1 still reports quorum */
     assert_non_null(
         strstr(driver_quorum(&d, 1, "1,2,3", false), "2<VOTE_INFO ACK 2.12; 3<VOTE_INFO ACK 2.12"));
     assert_string_equal(driver_heuristics(&d, 2, PASS), "2<HEURISTICS_CHANGE_REPLY NO_CHANGE 2.12");
 }
 
-/* Defect U15. */
+/* Covers defect U15 of docs/spec/defects.md. */
 TEST(new_membership_restarts_the_wait_for_matching_reports)
 {
     whole_cluster(FF, 4, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_non_null(strstr(pass_alive(16000, "1234"), "2<VOTE_INFO NACK 2.12"));
     driver_confirm(&d, 2);
-    /* The rest notices one after the other: no decision against the first one to report. */
+    /* The other nodes report their new ring one by one, and the arbiter waits for all of them. */
     assert_string_equal(driver_membership(&d, 3, "1,3,4", 1, 16, U), "3<NODE_LIST_REPLY WAIT_FOR_REPLY 1.16");
     assert_string_equal(driver_membership(&d, 4, "1,3,4", 1, 16, U), "4<NODE_LIST_REPLY WAIT_FOR_REPLY 1.16");
     assert_non_null(strstr(driver_membership(&d, 1, "1,3,4", 1, 16, U), "4<VOTE_INFO ACK 1.16"));
 }
 
-/* Defect U16. S10: the holders of the vote keep it while the configuration is changing. */
+/* Covers defect U16 of docs/spec/defects.md. */
 TEST(nodes_keep_the_vote_during_a_node_list_change)
 {
     whole_cluster(FF, 2, U);
@@ -385,7 +376,7 @@ TEST(nodes_keep_the_vote_during_a_node_list_change)
 
 /* ---- keep active partition ---- */
 
-/* Defect U17. Chosen is not granted: a side that had to wait and then lost was never active. */
+/* Defect U17: a side that was chosen, but lost again before it got the vote, does not count as active. */
 TEST(partition_becomes_active_only_when_it_actually_gets_the_vote)
 {
     whole_cluster(FF, 2, U);
@@ -394,13 +385,13 @@ TEST(partition_becomes_active_only_when_it_actually_gets_the_vote)
     driver_membership(&d, 2, "2", 2, 12, PASS);
     driver_membership(&d, 1, "1", 1, 12, U); /* node 2 is chosen; node 1 does not confirm its NACK */
     assert_int_equal(driver_cluster(&d)->granted.nodes.count, 2);
-    driver_heuristics(&d, 1, PASS); /* equal again, both were active before: the tie-breaker decides */
+    driver_heuristics(&d, 1, PASS); /* a tie again, so the tie-breaker decides */
     driver_confirm(&d, 2);
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
 }
 
-/* Defect U17. It is remembered while there is no winner. */
+/* Covers defect U17 of docs/spec/defects.md. */
 TEST(active_partition_is_remembered_while_no_partition_wins)
 {
     split_evenly(FF, U);
@@ -420,7 +411,7 @@ TEST(active_partition_is_remembered_while_no_partition_wins)
 
 /* ---- warnings: U20, U23 ---- */
 
-/* Defect U20. */
+/* Covers defect U20 of docs/spec/defects.md. */
 TEST(odd_node_count_under_ffsplit_causes_one_warning)
 {
     driver_join(&d, 1, 1, FF, "1,2,3");
@@ -431,7 +422,7 @@ TEST(odd_node_count_under_ffsplit_causes_one_warning)
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
 }
 
-/* Defect U23. */
+/* Covers defect U23 of docs/spec/defects.md. */
 TEST(unknown_tie_breaker_node_causes_a_warning)
 {
     d.tie_breaker = (struct wire_tie_breaker){WIRE_TIE_BREAKER_NODE_ID, 9};
@@ -442,7 +433,7 @@ TEST(unknown_tie_breaker_node_causes_a_warning)
 
 /* ---- sending: U19, P5 ---- */
 
-/* Defects U19 and P5. */
+/* Covers defects U19 and P5 of docs/spec/defects.md. */
 TEST(send_failure_disconnects_only_the_recipient)
 {
     whole_cluster(FF, 2, U);
@@ -454,7 +445,7 @@ TEST(send_failure_disconnects_only_the_recipient)
     assert_int_equal(d.closed, 0);
 }
 
-/* Defect P5. */
+/* Covers defect P5 of docs/spec/defects.md. */
 TEST(oversized_reply_closes_only_the_affected_connection)
 {
     struct arbiter_settings settings;
@@ -466,7 +457,7 @@ TEST(oversized_reply_closes_only_the_affected_connection)
     driver_connect(&d, 1);
     driver_connect(&d, 2);
     driver_preinit(&d, 1, "C");
-    assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<CLOSE"); /* INIT_REPLY with all arrays */
+    assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<CLOSE"); /* its INIT_REPLY exceeds 64 bytes */
     assert_null(driver_cluster(&d));
     assert_string_equal(driver_preinit(&d, 2, "C"), "2<PREINIT_REPLY");
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Losers before winners, leases, expiring grants, records: the order in which votes leave the arbiter.
- */
+/* Tests the order in which the arbiter sends votes: losers first, and winners after leases and records. */
 #include <string.h>
 
 #include "tests/unit/qnetd/arbiter_driver.h"
@@ -10,11 +8,11 @@
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define U WIRE_HEURISTICS_UNDEFINED
 
-static struct driver d; /* large */
+static struct driver d;
 
 DRIVER_FIXTURE(d);
 
-/* Nodes 1 and 2 under `algorithm`, joined, both holding ACK for ring 1.8. Slot = node id. */
+/* Connects nodes 1 and 2 in ring 1.8, until both have the vote. Each node's slot is its ID. */
 static void two_nodes(enum wire_algorithm algorithm)
 {
     driver_join(&d, 1, 1, algorithm, "1,2");
@@ -78,14 +76,14 @@ TEST(vote_of_a_killed_holder_is_reassigned_only_after_it_expires)
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
-    /* heard 0 ms ago: 2.25 x 8 s + 1 s */
+    /* The vote expires 19 s after node 1 was last heard: 2.25 heartbeats of 8 s, plus 1 s. */
     assert_string_equal(driver_pass(&d, 11000), "");
     driver_echo(&d, 2);
     assert_string_equal(driver_pass(&d, 7999), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-/* Its votequorum does not wait for the device as long as the arbiter does for the dead node's vote. */
+/* This happens if the winner's sync_timeout is shorter than the arbiter's wait for the dead node's vote. */
 TEST(warning_is_logged_if_the_winner_loses_quorum_while_waiting_for_the_vote)
 {
     two_nodes(FF);
@@ -102,7 +100,7 @@ TEST(warning_is_logged_if_the_winner_loses_quorum_while_waiting_for_the_vote)
     assert_string_equal(d.notes, "");
     driver_echo(&d, 2);
     driver_pass(&d, 12000);
-    assert_non_null(strstr(driver_cluster(&d)->warning, "node 2")); /* for whoever looks later */
+    assert_non_null(strstr(driver_cluster(&d)->warning, "node 2")); /* the warning stays in the status */
 }
 
 TEST(inquorate_loser_or_starting_node_causes_no_warning)
@@ -175,7 +173,7 @@ TEST(loser_that_never_confirms_its_nack_is_disconnected)
     driver_membership(&d, 1, "1", 1, 12, U);
     for (int i = 0; i < 7; i++) {
         driver_pass(&d, 1000);
-        driver_echo(&d, 2); /* alive, but it does not answer */
+        driver_echo(&d, 2); /* alive, but it does not confirm */
     }
     assert_string_equal(driver_pass(&d, 1000), "2<CLOSE");
     driver_echo(&d, 1);
@@ -198,8 +196,8 @@ TEST(majority_gets_the_vote_without_waiting_for_old_grants)
 }
 
 /*
- * Node 1 got the vote as half of two nodes; on the other side a third node was added. Two of three are a
- * majority, but node 1 goes by the old number: alone with its vote it is quorate.
+ * Node 1 has the vote as one of two nodes, and then the other side adds a third node. Nodes 2 and 3 are now a
+ * majority, but node 1 still counts two nodes, and so has quorum as long as it has the vote.
  */
 TEST(majority_under_a_changed_node_list_waits_for_the_old_grant)
 {
@@ -352,7 +350,7 @@ TEST(nodes_keep_the_vote_during_a_node_list_change)
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
 }
 
-/* docs/spec/observed.md: votequorum brings a withdrawn vote back. */
+/* Upstream's votequorum can reinstate a withdrawn vote (docs/spec/observed.md). */
 TEST(loser_that_reports_quorum_gets_another_nack)
 {
     two_nodes(FF);
@@ -365,7 +363,7 @@ TEST(loser_that_reports_quorum_gets_another_nack)
     assert_string_equal(driver_quorum(&d, 1, "1", true), "1<NODE_LIST_REPLY NO_CHANGE 1.12");
 }
 
-/* docs/spec/observed.md: without a token votequorum cannot withdraw what the device has withdrawn. */
+/* Without the token, upstream's votequorum keeps counting a withdrawn vote (docs/spec/observed.md). */
 TEST(winner_waits_until_the_loser_reports_loss_of_quorum)
 {
     two_nodes(FF);
@@ -417,7 +415,7 @@ TEST(grant_of_our_device_expires_after_its_announced_lease)
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
-    assert_string_equal(driver_pass(&d, 2776), ""); /* 2.7 s, 1 % and 50 ms */
+    assert_string_equal(driver_pass(&d, 2776), ""); /* 2.7 s, plus a margin of 1 % and 50 ms */
     assert_non_null(strstr(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12"));
 }
 

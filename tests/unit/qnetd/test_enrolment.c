@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How the arbiter passes nodes that enrol on to a separate program, without ever waiting for it. */
+/* Tests how the arbiter hands enrolment connections to its helper program, without ever waiting for it. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,7 +55,7 @@ TEST(enrolment_helper_is_reused_and_never_blocks_the_arbiter)
     channel = enrolment.channel;
     assert_int_equal(pass_on(), Q_OK);
     assert_int_equal(enrolment.channel, channel);
-    /* The program does not read them: the arbiter does not wait. */
+    /* The helper reads nothing, so its socket fills up. The arbiter must then fail instead of blocking. */
     for (unsigned i = 0; i < 1000 && pass_on() == Q_OK; i++)
         continue;
     assert_int_equal(pass_on(), Q_ERR_AGAIN);
@@ -87,7 +87,7 @@ TEST(missing_enrolment_helper_is_reported)
     static char missing[] = "/nowhere/program";
 
     if (getenv("Q_EMULATOR") != NULL)
-        skip(); /* qemu-user does not tell that a program cannot be started */
+        skip(); /* under qemu-user, a failed exec is not reported */
     settings.enrol_program = missing;
     enrolment_init(&enrolment, &settings);
     assert_int_equal(pass_on(), Q_ERR_IO);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Transactions carry every condition of qnetd/logic/owner.h, and a doubtful answer counts as none. */
+/* Tests that etcd transactions have every condition of owner.h, and that an unclear answer counts as none. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +13,7 @@
 #define BATCH(txn) "{" HEADER "'succeeded':true,'responses':[{'response_txn':{" txn "}}]}"
 #define READ(range) BATCH("'responses':[{'response_range':{" range "}}]")
 
-/* JSON with ' for ", and <text> for a string in base64. */
+/* Parses JSON in which ' stands for ", and <text> for a string that is encoded in base64. */
 static json_t *json(const char *text)
 {
     unsigned char plain[1024], *to = plain;

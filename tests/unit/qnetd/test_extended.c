@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's side of keeping quorum while it is away: the agreement, the extended lease, and who comes
- * first after an outage. Two nodes with our device: H = 2 s, an ordinary lease of 2,777 ms with margins.
+ * Tests the arbiter's side of keeping quorum during its own outage: the agreement, the extended lease, and
+ * which node is served first afterwards. The nodes run Quorate's device, with a heartbeat of 2 s and an
+ * ordinary lease of 2,777 ms including margins.
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,9 +17,9 @@
 #define NEW_MS 2500
 #define EXTENDED_MS 304000 /* 300 s with margins */
 
-static struct driver d; /* large */
+static struct driver d;
 
-/* The nodes are in the slots of their IDs. */
+/* The simulated nodes, indexed by node ID. A node's connection slot is also its ID. */
 static struct {
     struct wire_device_state state;
     bool is_connected;
@@ -144,7 +145,7 @@ static void leave(int node, enum arbiter_disconnect how)
     settle();
 }
 
-/* The arbiter's host starts with this durable record, or with none if it is "". */
+/* Reboots the arbiter with this durable record, or without one if the text is "". */
 static void boot(const char *record_text)
 {
     struct arbiter_settings settings;
@@ -238,7 +239,7 @@ TEST(shorter_lease_setting_is_agreed_and_persisted_once)
     assert_int_equal(d.save_count, saves);
     boot(disk);
     together();
-    assert_int_equal(d.save_count, 2); /* a new run renews the ID */
+    assert_int_equal(d.save_count, 2); /* a restarted arbiter renews the agreement's ID */
     assert_int_equal(leave_2_alone(), 40);
 }
 
@@ -427,7 +428,7 @@ TEST(lost_or_outdated_record_makes_a_lone_node_wait_one_extended_lease)
     together();
     memcpy(old, disk, sizeof(old));
     boot("");
-    together(); /* with a spare host */
+    together(); /* as with a replacement arbiter */
     for (int with_old = 0; with_old < 2; with_old++) {
         boot(with_old ? old : "");
         join(1, "1");
@@ -447,7 +448,7 @@ TEST(lone_node_with_an_unknown_lease_agreement_must_wait)
     together();
     leave(1, ARBITER_GONE_CLOSE_NOTIFY);
     leave(2, ARBITER_GONE_CLOSE_NOTIFY);
-    nodes[1].state.stored.id ^= 2; /* the nodes have been with a spare host in the meantime */
+    nodes[1].state.stored.id ^= 2; /* as if agreed with another arbiter meanwhile */
     join(1, "1");
     expect_refusal(1, 2);
 }
@@ -488,7 +489,7 @@ TEST(extended_lease_holder_gets_the_vote_at_once_after_an_arbiter_reboot)
     assert_int_equal(d.vote[2], ACK); /* although the tie-breaker prefers node 1 */
 }
 
-/* With several arbiters, that INIT may be older than the other node's lease. */
+/* With several arbiters, the claim in an INIT may be older than the other node's lease. */
 TEST(sole_holder_claim_overrides_a_recorded_lease_only_after_a_membership_report)
 {
     together();
@@ -522,7 +523,7 @@ TEST(grace_period_grows_with_the_reported_device_timeout)
     expect_vote_after(1, 24000 * 9 / 4 + 1000);
 }
 
-/* ---- the override, and promises ---- */
+/* ---- confirm-off, and promises ---- */
 
 TEST(confirm_off_ends_the_extended_lease_of_an_absent_node)
 {
@@ -559,7 +560,7 @@ TEST(node_that_promised_not_to_vote_never_gets_the_vote)
     assert_int_equal(d.vote[1], NACK);
 }
 
-/* ---- who comes first ---- */
+/* ---- which node is served first after an outage ---- */
 
 TEST(last_holder_wins_if_it_reconnects_shortly_after_the_other_node)
 {
@@ -588,11 +589,12 @@ TEST(vote_does_not_move_to_a_loser_that_has_also_gone_silent)
     driver_echo(&d, 1);
     driver_pass(&d, 400);
     driver_echo(&d, 2);
-    driver_pass(&d, ORDINARY_MS - 300); /* the arbiter's line is down, and node 1's lease ends first */
+    /* The arbiter's network is down, and node 1's lease ends first. */
+    driver_pass(&d, ORDINARY_MS - 300);
     assert_int_equal(driver_grant(&d, 1), GRANT_NONE);
     assert_int_equal(d.vote[2], NACK);
     nodes[1].is_connected = false;
-    expect_vote_after(2, NEW_MS); /* the line is back, but node 1 is not */
+    expect_vote_after(2, NEW_MS); /* the network is back, but node 1 is not */
 }
 
 TEST(separately_reconnecting_nodes_get_time_to_merge_before_a_decision)
@@ -673,7 +675,7 @@ TEST(lone_node_waits_for_a_possible_extended_lease_even_without_certificates)
     assert_int_equal(nodes[1].state.stored.seconds, 0);
 }
 
-/* That node would not wait if the arbiter lost its disk again. */
+/* A node without the agreement would not wait for an extended lease, if the arbiter lost its disk again. */
 TEST(no_extended_lease_is_offered_if_the_absent_node_never_agreed)
 {
     nodes[2].cannot_store = true;

@@ -20,7 +20,7 @@ struct half {
     uint32_t members;
     int active;
     int score;
-    bool held; /* a node of the partition granted last */
+    bool held; /* contains a node that had the vote last */
     bool preferred;
     uint32_t lowest_reporting;
 };
@@ -152,7 +152,10 @@ TEST(winner_of_every_split_after_an_arbiter_restart_matches_the_spec)
     }
 }
 
-/* Defect U15: if nodes cannot agree, there is a decision anyway, but only where it is beyond doubt. */
+/*
+ * Defect U15: if the nodes' reports keep conflicting, the arbiter still decides, but only for a clear
+ * majority.
+ */
 TEST(only_a_strict_majority_wins_when_memberships_conflict)
 {
     struct split split;
@@ -175,7 +178,7 @@ static uint32_t mirrored(uint32_t mask, uint32_t nodes)
     return mirror;
 }
 
-/* Numbering the nodes backwards makes the lowest the highest, and changes nothing else. */
+/* Checks symmetry: reversing the node numbers and the tie-breaker must reverse the result. */
 static void check_mirror(struct split *split)
 {
     struct split other = *split;
@@ -211,7 +214,7 @@ TEST(node_ids_affect_only_the_tie_breaker)
     }
 }
 
-/* Defect U9 (lms), and ids near the ends of the range. */
+/* Upstream's lms mishandles node IDs from 2^31 up (defect U9), so check ffsplit with them too. */
 TEST(large_node_ids_are_compared_unsigned)
 {
     struct split split;
@@ -233,7 +236,7 @@ struct line {
     enum wire_tie_breaker_mode mode;
     uint32_t node;
     bool keep;
-    uint32_t winner; /* mask */
+    uint32_t winner; /* the mask of the expected winners */
 };
 
 static void check_lines(const struct line *lines, size_t count)
@@ -252,7 +255,7 @@ static void check_lines(const struct line *lines, size_t count)
 TEST(majority_always_wins_and_less_than_half_never_does)
 {
     static const struct line lines[] = {
-        {"UUU|U", WIRE_TIE_BREAKER_HIGHEST, 0, false, 7}, /* more than half, whatever speaks for the rest */
+        {"UUU|U", WIRE_TIE_BREAKER_HIGHEST, 0, false, 7}, /* a majority always wins */
         {"FFF|P", WIRE_TIE_BREAKER_HIGHEST, 0, false, 7},
         {"FFF|*P", WIRE_TIE_BREAKER_NODE_ID, 4, true, 7},
         {"DDF|P", WIRE_TIE_BREAKER_HIGHEST, 0, false, 7},
@@ -260,12 +263,12 @@ TEST(majority_always_wins_and_less_than_half_never_does)
         {"UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, false, 12},
         {"FF|DD", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3}, /* halves, one connected */
         {"DD|FD", WIRE_TIE_BREAKER_LOWEST, 0, false, 12},
-        {"FD|P|P", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3}, /* half, all others less */
+        {"FD|P|P", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3}, /* one half against smaller groups */
         {"P|P|FD", WIRE_TIE_BREAKER_LOWEST, 0, false, 12},
         {"U|U|U|U", WIRE_TIE_BREAKER_LOWEST, 0, false, 0}, /* all less than half */
         {"P|D|D|D", WIRE_TIE_BREAKER_LOWEST, 0, false, 0},
         {"UU|UU|UU", WIRE_TIE_BREAKER_LOWEST, 0, false, 0},
-        {"U|UU", WIRE_TIE_BREAKER_LOWEST, 0, false, 6}, /* odd: S13 */
+        {"U|UU", WIRE_TIE_BREAKER_LOWEST, 0, false, 6}, /* an odd number of nodes */
         {"D|D|U", WIRE_TIE_BREAKER_LOWEST, 0, false, 0},
     };
 
@@ -275,27 +278,27 @@ TEST(majority_always_wins_and_less_than_half_never_does)
 TEST(even_split_is_decided_by_score_then_active_partition_then_tie_breaker)
 {
     static const struct line lines[] = {
-        {"UP|UU", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3}, /* score */
+        {"UP|UU", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3}, /* the higher score wins */
         {"UP|*UU", WIRE_TIE_BREAKER_HIGHEST, 0, true, 3},
-        {"UU|PD", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3}, /* score equal, active */
+        {"UU|PD", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3}, /* then more connected nodes */
         {"UU|*PD", WIRE_TIE_BREAKER_HIGHEST, 0, true, 3},
-        {"*UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, true, 3}, /* keep active partition */
+        {"*UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, true, 3}, /* then the previous holder */
         {"UU|*UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 12},
-        {"UU|*UU", WIRE_TIE_BREAKER_LOWEST, 0, false, 3},   /* ... if all want it */
-        {"*UU|*UU", WIRE_TIE_BREAKER_HIGHEST, 0, true, 12}, /* both were: no matter */
-        {"UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, true, 12},   /* neither was */
+        {"UU|*UU", WIRE_TIE_BREAKER_LOWEST, 0, false, 3},   /* only with keep_active_partition */
+        {"*UU|*UU", WIRE_TIE_BREAKER_HIGHEST, 0, true, 12}, /* both sides held the vote */
+        {"UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, true, 12},   /* neither side held the vote */
         {"UU|UU", WIRE_TIE_BREAKER_NODE_ID, 3, false, 12},
         {"UU|UU", WIRE_TIE_BREAKER_NODE_ID, 2, false, 3},
-        {"DU|UD", WIRE_TIE_BREAKER_LOWEST, 0, false, 3},   /* the tie-break node need not be connected */
-        {"UU|UU", WIRE_TIE_BREAKER_NODE_ID, 99, false, 3}, /* neither has it: lowest connected node id */
+        {"DU|UD", WIRE_TIE_BREAKER_LOWEST, 0, false, 3}, /* the tie-break node need not be connected */
+        /* If the tie-breaker node does not exist, the lowest connected ID wins. */
+        {"UU|UU", WIRE_TIE_BREAKER_NODE_ID, 99, false, 3},
         {"DU|UD", WIRE_TIE_BREAKER_NODE_ID, 99, false, 3},
     };
 
     check_lines(lines, ARRAY_COUNT(lines));
 }
 
-/* "UU=2, UD=1, PP=4, PU=3, PF=2, FF=0, PD=2, FD=0, FU=1. So PF ties with UU, PD loses to UU by active
- * count." */
+/* A node scores 2 for P, 1 for U, and 0 for F or D. With equal scores, more connected nodes win. */
 TEST(half_with_the_higher_heuristics_score_wins)
 {
     static const struct {
@@ -324,8 +327,7 @@ TEST(half_with_the_higher_heuristics_score_wins)
 
 /* ---- defects of the upstream arbiter ---- */
 
-/* U2, S17: a partition's score counts everybody's newest heuristics. U3, S7b: clients that have left do not
- * count. */
+/* Covers defects U2 and U3 of docs/spec/defects.md. */
 TEST(score_uses_the_current_heuristics_of_connected_nodes_only)
 {
     static const struct line lines[] = {
@@ -336,7 +338,7 @@ TEST(score_uses_the_current_heuristics_of_connected_nodes_only)
     check_lines(lines, ARRAY_COUNT(lines));
 }
 
-/* U6: "{1,2,3} (only 1 connected) vs {3,4} (only 4 connected), highest -> n4 wins". */
+/* Defect U6: with the overlapping reports {1,2,3} and {3,4}, upstream lets node 4 win by the tie-breaker. */
 TEST(majority_beats_a_half_in_either_evaluation_order)
 {
     uint32_t left[] = {1, 2, 3};
@@ -371,19 +373,19 @@ TEST(majority_beats_a_half_in_either_evaluation_order)
     }
 }
 
-/* U18: the partition that held the vote is kept, whichever of its nodes is looked at. */
+/* Covers defect U18 of docs/spec/defects.md. */
 TEST(one_former_holder_makes_a_partition_the_active_partition)
 {
     static const struct line lines[] = {
         {"UU|*UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 12}, {"UU|U*U", WIRE_TIE_BREAKER_LOWEST, 0, true, 12},
-        {"UU|D*U", WIRE_TIE_BREAKER_HIGHEST, 0, true, 3}, /* after score and active, though */
+        {"UU|D*U", WIRE_TIE_BREAKER_HIGHEST, 0, true, 3}, /* but a higher score comes first */
         {"UU|U*D", WIRE_TIE_BREAKER_HIGHEST, 0, true, 3}, {"UD|U*D", WIRE_TIE_BREAKER_LOWEST, 0, true, 12},
     };
 
     check_lines(lines, ARRAY_COUNT(lines));
 }
 
-/* U20: an odd cluster still gets its votes. */
+/* Covers defect U20 of docs/spec/defects.md. */
 TEST(smallest_majority_of_an_odd_cluster_gets_the_vote)
 {
     static const struct line lines[] = {

@@ -24,7 +24,7 @@ static struct grant_record sample(void)
         .name = bytes_of("lab"), .active = {two_ids, 2}, .holders = three_holders, .holder_count = 3};
 }
 
-/* An exact copy on the heap, so that the sanitizer sees any byte read past the end. */
+/* Decodes from a heap copy of the exact size, so that a sanitizer catches any overread. */
 static enum q_err decode(struct grant_record *record, const uint8_t *bytes, size_t size)
 {
     uint8_t *copy = malloc(size > 0 ? size : 1);
@@ -180,12 +180,12 @@ TEST(record_with_a_missing_or_extra_byte_is_rejected)
     grant_record_encode(&buf, &record);
     bytes = malloc(buf.size + 1);
     assert_non_null(bytes);
-    for (size_t i = 0; i < buf.size; i++) { /* i is left out */
+    for (size_t i = 0; i < buf.size; i++) { /* delete byte i */
         memcpy(bytes, q_buf_bytes(&buf), i);
         memcpy(bytes + i, q_buf_bytes(&buf) + i + 1, buf.size - i - 1);
         assert_int_equal(decode(&back, bytes, buf.size - 1), Q_ERR_INVALID);
     }
-    for (size_t i = 0; i <= buf.size; i++) { /* a byte is put before i */
+    for (size_t i = 0; i <= buf.size; i++) { /* insert a byte before byte i */
         memcpy(bytes, q_buf_bytes(&buf), i);
         bytes[i] = i % 2 == 0 ? '\n' : '0';
         memcpy(bytes + i + 1, q_buf_bytes(&buf) + i, buf.size - i);
@@ -195,7 +195,7 @@ TEST(record_with_a_missing_or_extra_byte_is_rejected)
     q_buf_fini(&buf);
 }
 
-/* Decodes a text after appending the correct last line. */
+/* Decodes a record after appending the "end" line with the correct checksum. */
 static enum q_err decode_closed(struct grant_record *record, const char *body)
 {
     uint32_t crc = UINT32_MAX;
@@ -220,13 +220,13 @@ TEST(invalid_content_is_rejected_despite_a_correct_checksum)
 {
     static const char *const bodies[] = {
         "quorate-grants 2\ncluster 6c\nactive -\n", /* another version */
-        "quorate-grants 1\ncluster 6C\nactive -\n", /* one spelling only */
+        "quorate-grants 1\ncluster 6C\nactive -\n", /* hex digits must be lower case */
         "quorate-grants 1\ncluster 6\nactive -\n",  /* half a byte */
         "quorate-grants 1\ncluster 6c\nactive -\n", /* the configuration is missing */
         "quorate-grants 1\ncluster 6c\nactive -\nconfig 2,1\n",
-        "quorate-grants 1\ncluster 6c\nactive \n", /* nothing is written "-" */
+        "quorate-grants 1\ncluster 6c\nactive \n", /* an empty list must be "-" */
         "quorate-grants 1\ncluster 6c\nactive 1,\n",
-        "quorate-grants 1\ncluster 6c\nactive 2,1\n", /* ascending, no duplicates */
+        "quorate-grants 1\ncluster 6c\nactive 2,1\n", /* IDs must ascend, without duplicates */
         "quorate-grants 1\ncluster 6c\nactive 1,1\n",
         "quorate-grants 1\ncluster 6c\nactive 01\n",
         "quorate-grants 1\ncluster 6c\nactive 4294967296\n",
@@ -271,8 +271,7 @@ TEST(record_with_too_many_holders_is_rejected)
     assert_int_equal(decode_closed(&record, body), Q_ERR_INVALID);
 }
 
-/* For example, clients with disjoint lists can produce a configuration of any size: it must not affect other
- * clusters. */
+/* Clients with disjoint node lists can make their union arbitrarily large. The record must stay readable. */
 TEST(oversized_node_list_is_recorded_as_unknown)
 {
     static uint32_t ids[GRANT_RECORD_HOLDERS_MAX + 1];
@@ -309,7 +308,7 @@ static int compare_names(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* Every name of one or two bytes, so that an escape cannot be mistaken for a name that looks the same. */
+/* Tries every name of one or two bytes, to show that the escaping is unambiguous. */
 TEST(distinct_short_cluster_names_get_distinct_file_names)
 {
     const size_t count = 256 + 256 * 256;
@@ -345,8 +344,7 @@ TEST(file_name_escapes_only_unsafe_characters)
     assert_string_equal(name, "_2e_2e_2fa_20b.grants");
 }
 
-/* Around the length from which a hash is used, and far beyond: names that differ only at the end stay
- * distinct. */
+/* Long names are hashed. Names that differ only at the end must stay distinct on both sides of that limit. */
 TEST(distinct_long_cluster_names_get_distinct_file_names)
 {
     static uint8_t bytes[4096];
@@ -368,7 +366,7 @@ TEST(distinct_long_cluster_names_get_distinct_file_names)
     }
 }
 
-/* Not a hidden file, and not another name's: otherwise an underscore is always followed by two digits. */
+/* "_.grants" is not a hidden file, and is unique, because in other names two hex digits follow each "_". */
 TEST(empty_cluster_name_gets_a_valid_file_name)
 {
     char name[GRANT_RECORD_FILE_NAME_SIZE];

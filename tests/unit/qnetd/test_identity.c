@@ -15,7 +15,7 @@
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define U WIRE_HEURISTICS_UNDEFINED
 
-/* Digits of driver_tls_identity. */
+/* The cluster identities, as the `digit` argument of driver_tls_identity(). */
 #define NONE 0
 #define A 1
 #define B 2
@@ -50,7 +50,7 @@ static void start(void)
     driver_init_with(&d, &settings, true);
 }
 
-/* Up to INIT; returns the answer to it. */
+/* Connects with a certificate of this identity, and sends INIT. Returns the arbiter's answer. */
 static const char *join_as(int slot, uint32_t node_id, unsigned identity, bool ours)
 {
     driver_connect(&d, slot);
@@ -152,11 +152,11 @@ TEST(certificate_without_a_cluster_identity_can_always_join)
     start();
     assert_true(joins(1, 1, NONE));
     assert_true(joins(2, 2, NONE));
-    assert_true(joins(3, 3, A)); /* binds the name */
+    assert_true(joins(3, 3, A)); /* reserves the name for identity A */
     assert_false(joins(4, 4, B));
     assert_true(joins(5, 5, NONE));
     driver_disconnect(&d, 3, ARBITER_GONE_EOF);
-    assert_false(joins(6, 4, B)); /* still: the others may be A's */
+    assert_false(joins(6, 4, B)); /* the remaining nodes may belong to A */
     assert_true(joins(3, 3, A));
     driver_fini(&d);
 }
@@ -227,15 +227,16 @@ TEST(cluster_name_stays_reserved_across_an_arbiter_restart)
 
 #define NODES 5
 #ifdef Q_SANITIZED
-#define STEPS 5 /* two more take half a minute */
+#define STEPS 5 /* seven steps would take half a minute */
 #else
 #define STEPS 7
 #endif
 
 static const unsigned identity_of[NODES] = {NONE, A, A, B, B};
 
-/* One node comes or goes. The rule alone determines which nodes are served together, and which are
- * refused. */
+/*
+ * Connects or disconnects one node, and checks that it is refused exactly if another identity has the name.
+ */
 static void toggle(bool present[NODES], unsigned *bound, int node)
 {
     unsigned identity = identity_of[node];

@@ -69,7 +69,9 @@ static int init_code(int slot, bool preinit)
 
 /* ---- the truth table ---- */
 
-/* Section 7 word for word: the last assignment wins. */
+/*
+ * Returns the error code that qnet-protocol.md section 7 demands. A later check can override an earlier one.
+ */
 static int expected_code(bool preinit)
 {
     const struct wire_init *init = &m->u.init;
@@ -120,7 +122,7 @@ TEST(invalid_init_gets_the_same_error_code_as_from_upstream)
                 }
 }
 
-/* An upstream client exits without them, even if the answer is no (protocol section 11). */
+/* An upstream device exits if a reply lacks these arrays, even a refusal (qnet-protocol.md section 11). */
 TEST(init_reply_includes_the_requested_arrays_even_on_error)
 {
     for (int good = 0; good < 2; good++)
@@ -194,11 +196,11 @@ TEST(duplicate_node_id_is_refused_until_the_first_connection_closes)
     assert_int_equal(init_code(2, true), 17);
     assert_string_equal(driver_echo(&d, 1), "1<ECHO_REPLY");
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
-    driver_message(&d, 2, m); /* on the same connection: a refusal does not end it */
+    driver_message(&d, 2, m); /* a refusal leaves the connection open */
     assert_int_equal(d.message.u.init_reply.error, 0);
 }
 
-/* ISOL: names are bytes; case, length and NULs make them different. */
+/* Names are compared as bytes, so case, length and embedded NULs all matter. */
 TEST(cluster_names_that_differ_in_any_byte_are_separate_clusters)
 {
     static const struct wire_bytes names[] = {{(const uint8_t *)"C", 1},   {(const uint8_t *)"c", 1},
@@ -240,7 +242,7 @@ TEST(cluster_is_removed_when_its_last_node_disconnects)
     assert_int_equal(driver_cluster(&d)->algorithm, LMS);
 }
 
-/* Only expiring grants are left: the next client defines the cluster, and waits for them. */
+/* With no node connected, the next client may change the algorithm, but the old grants still count. */
 TEST(client_with_a_new_algorithm_still_waits_for_expiring_grants)
 {
     driver_join(&d, 1, 1, FF, "1,2");
@@ -269,7 +271,7 @@ TEST(keep_active_partition_defaults_to_the_arbiter_setting)
 
 /* ---- limits ---- */
 
-/* Defect P10. */
+/* Covers defect P10 of docs/spec/defects.md. */
 TEST(node_beyond_the_cluster_size_limit_is_disconnected)
 {
     struct arbiter_settings settings;
@@ -286,7 +288,8 @@ TEST(node_beyond_the_cluster_size_limit_is_disconnected)
     m->u.init.node_id = 4;
     driver_connect(&d, 4);
     driver_preinit(&d, 4, "C");
-    assert_string_equal(driver_message(&d, 4, m), "4<CLOSE"); /* error 10 would make a stock client exit */
+    /* Error 10 would make an upstream device exit. */
+    assert_string_equal(driver_message(&d, 4, m), "4<CLOSE");
     m->u.init.node_id = 2;
     assert_int_equal(init_code(5, true), 17);
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);
@@ -294,7 +297,7 @@ TEST(node_beyond_the_cluster_size_limit_is_disconnected)
     assert_int_equal(init_code(4, true), 0);
 }
 
-/* Defect P10. One member after the other gets the vote and vanishes: its expiring grants must not pile up. */
+/* Defect P10: one new node after another gets the vote and vanishes. Their grants must not pile up. */
 TEST(expiring_grants_count_towards_the_cluster_size_limit)
 {
     struct arbiter_settings settings;
@@ -344,7 +347,7 @@ TEST(init_reply_returns_the_requested_lease_capped_to_the_limit)
     }
 }
 
-/* 49 days stated, minutes waited. */
+/* The device asks for 49 days, but the arbiter waits only about four and a half minutes. */
 TEST(huge_requested_lease_expires_after_the_configured_maximum)
 {
     reset_message();
@@ -354,7 +357,7 @@ TEST(huge_requested_lease_expires_after_the_configured_maximum)
     driver_config(&d, 1, "1,2");
     driver_membership(&d, 1, "1", 1, 8, U);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
-    driver_pass(&d, 272749); /* 2.25 x 120 s, 1 % and 50 ms */
+    driver_pass(&d, 272749); /* 2.25 x 120 s, plus 1 % and 50 ms */
     assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
     driver_pass(&d, 1);
     assert_null(driver_cluster(&d));

@@ -55,7 +55,7 @@ TEST(upstream_device_lease_is_two_and_a_quarter_heartbeats_plus_a_margin)
     assert_int_equal(lease_bound_ms(&m, &settings), 271000);
 }
 
-/* SET_OPTION can shorten H; that does not shorten a vote given under the longer one. */
+/* SET_OPTION can shorten the heartbeat, but that does not shorten a vote that was granted before. */
 TEST(lease_is_based_on_the_longest_heartbeat_of_the_connection)
 {
     struct member m = upstream(1000, NOW);
@@ -74,9 +74,8 @@ TEST(lease_of_our_device_is_its_announced_time_plus_a_margin)
 }
 
 /*
- * U1: the upstream device keeps its vote for 2 H after it sent the last answered echo, which the arbiter
- * cannot have received earlier. U21: if the device is killed, its vote stays 1.25 H after its last poll.
- * Whatever the arbiter saw, and when: it waits longer than either.
+ * An upstream device keeps its vote for 2 heartbeats after its last answered echo (defect U1). If it is
+ * killed, its vote lasts for 1.25 heartbeats after its last poll (defect U21). The arbiter must outwait both.
  */
 TEST(grant_expires_later_than_an_upstream_device_can_keep_voting)
 {
@@ -100,9 +99,9 @@ TEST(grant_expires_exactly_one_margin_after_the_last_possible_vote)
     m = upstream(8000, NOW);
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 19000);
     assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 19000);
-    m = upstream(8000, NOW - 8000); /* here both terms meet */
+    m = upstream(8000, NOW - 8000); /* both bounds give the same time */
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 11000);
-    m = upstream(8000, NOW - 12000); /* dead peer at 1.5 H: no sign that anything just happened */
+    m = upstream(8000, NOW - 12000); /* silent for 1.5 heartbeats */
     assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 7000);
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 11000);
     m = ours(4000, 1000, NOW - 1000);
@@ -124,7 +123,7 @@ TEST(clean_shutdown_ends_the_grant_except_for_upstream_2nodelms)
                      0);
 }
 
-/* quorum.device.timeout unset: 8 s in an upstream device, 2 s in ours. Set: the same in both. */
+/* An unknown node may run upstream's device, whose default heartbeat of 8 s is longer than that of ours. */
 TEST(unknown_holder_is_assumed_to_have_the_upstream_default_heartbeat)
 {
     struct member m = ours(2500, 200, NOW);
@@ -135,7 +134,7 @@ TEST(unknown_holder_is_assumed_to_have_the_upstream_default_heartbeat)
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), 28000);
     m = ours(30000, 0, NOW);
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), lease_bound_ms(&m, &settings));
-    m = upstream(1000, NOW); /* its timeout is set, or the others have it unset too */
+    m = upstream(1000, NOW); /* other nodes would have the same heartbeat */
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), 3250);
 }
 
@@ -171,7 +170,7 @@ TEST(lease_within_the_limit_is_accepted_unchanged)
     assert_int_equal(lease.hold_ms, 70000);
 }
 
-/* With a lease of 49 days, one member could keep its cluster waiting for that long after its end. */
+/* Without the cap, one dead node with a lease of 49 days could keep its cluster waiting for that long. */
 TEST(excessive_lease_is_capped_to_the_configured_limit)
 {
     static const uint32_t values[] = {0,      1,          70000,          269999,    270000,
@@ -185,7 +184,10 @@ TEST(excessive_lease_is_capped_to_the_configured_limit)
 
             assert_true((uint64_t)lease.lease_ms + lease.hold_ms <= 270000);
             assert_true(lease.lease_ms <= stated.lease_ms && lease.hold_ms <= stated.hold_ms);
-            /* A vote that the device cannot withdraw in time is not cast at all. */
+            /*
+             * If even the hold time has to be reduced, the lease must be 0, since the vote could not end in
+             * time.
+             */
             assert_true(lease.hold_ms == stated.hold_ms || lease.lease_ms == 0);
         }
 }

@@ -23,7 +23,7 @@ struct group {
     int score;
     int size;
     bool held;
-    uint32_t lowest; /* reporting ids */
+    uint32_t lowest; /* the lowest ID among the reporting nodes */
     uint32_t highest;
     bool named; /* contains the tie-breaker's node */
 };
@@ -117,7 +117,9 @@ static void check(struct split *split)
 
     assert_int_equal(winner, expected(split));
     assert_true(winner != 0 || split->disputed); /* somebody always wins */
-    /* Any other vote still in force could make its holder quorate. */
+    /*
+     * An lms verdict is always exclusive, since any other vote still in force could make its holder quorate.
+     */
     assert_int_equal(verdict.rank, winner != 0 ? VERDICT_EXCLUSIVE : VERDICT_NONE);
 }
 
@@ -172,7 +174,7 @@ TEST(winner_of_every_split_after_an_arbiter_restart_matches_the_lms_rules)
     }
 }
 
-/* Defect U15. */
+/* Covers defect U15 of docs/spec/defects.md. */
 TEST(only_a_strict_majority_wins_when_memberships_conflict)
 {
     struct split split;
@@ -190,7 +192,7 @@ struct line {
     const char *split;
     enum wire_tie_breaker_mode mode;
     uint32_t node;
-    uint32_t winner; /* mask */
+    uint32_t winner; /* the mask of the expected winners */
 };
 
 /* Keep-active-partition is always on for lms, as view_build makes it. */
@@ -212,19 +214,18 @@ TEST(partitions_are_ranked_by_score_then_size_then_tie_breaker)
     static const struct line lines[] = {
         {"U", WIRE_TIE_BREAKER_LOWEST, 0, 1}, /* one group: ACK everyone */
         {"FFF", WIRE_TIE_BREAKER_NODE_ID, 99, 7},   {"DDU", WIRE_TIE_BREAKER_LOWEST, 0, 7},
-        {"*U|U", WIRE_TIE_BREAKER_HIGHEST, 0, 1},  /* the vote does not move to a new node (S25) ... */
-        {"*U|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 6}, /* ... of the same strength */
-        {"U|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6},   /* highest score (S20) */
+        {"*U|U", WIRE_TIE_BREAKER_HIGHEST, 0, 1},  /* the holder beats an equal rival */
+        {"*U|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 6}, /* but not a stronger one */
+        {"U|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6},   /* the highest score wins */
         {"P|FF", WIRE_TIE_BREAKER_HIGHEST, 0, 1},   {"P|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6}, /* then size */
-        {"UU|UU", WIRE_TIE_BREAKER_LOWEST, 0, 3}, /* then tie-breaker (S22) */
+        {"UU|UU", WIRE_TIE_BREAKER_LOWEST, 0, 3}, /* then the tie-breaker */
         {"UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 12},
     };
 
     check_lines(LMS, lines, ARRAY_COUNT(lines));
 }
 
-/* All nine pairs of heuristics with all tie-breakers: pass before undefined before fail, else the
- * tie-breaker. */
+/* Tries all pairs of heuristics with all tie-breakers. Pass beats undefined, which beats fail. */
 TEST(two_node_split_is_decided_by_heuristics_then_tie_breaker)
 {
     static const char order[] = "FUP";
@@ -244,7 +245,7 @@ TEST(two_node_split_is_decided_by_heuristics_then_tie_breaker)
         }
 }
 
-/* The upstream arbiter then sends both NACK (U23): nobody is served, and there is no message. */
+/* Upstream's arbiter silently refuses both nodes in this case (defect U23). */
 TEST(unknown_tie_breaker_node_falls_back_to_the_lowest_id)
 {
     static const struct line lines[] = {
@@ -259,7 +260,7 @@ TEST(unknown_tie_breaker_node_falls_back_to_the_lowest_id)
 
 /* ---- defects of the upstream arbiter ---- */
 
-/* Defect U9. */
+/* Covers defect U9 of docs/spec/defects.md. */
 TEST(whole_partition_of_the_tie_breaker_node_gets_the_vote)
 {
     static const struct line lines[] = {
@@ -278,13 +279,13 @@ TEST(whole_partition_of_the_tie_breaker_node_gets_the_vote)
     assert_int_equal(split_decide(&split, &verdict), 2);
 }
 
-/* Defect U10. */
+/* Covers defect U10 of docs/spec/defects.md. */
 TEST(tie_breaker_considers_only_the_tied_partitions)
 {
     static const struct line lines[] = {
         {"P|P|FFF", WIRE_TIE_BREAKER_LOWEST, 0, 1}, /* scores 2,2,0: size of the third does not matter */
         {"P|P|FFF", WIRE_TIE_BREAKER_HIGHEST, 0, 2},
-        {"U|UU|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6}, /* S23: node 1 is in a smaller group */
+        {"U|UU|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6}, /* node 1's group is not in the tie */
         {"U|UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 24},
         {"U|UU|UU", WIRE_TIE_BREAKER_NODE_ID, 1, 6},
         {"U|UU|UU", WIRE_TIE_BREAKER_NODE_ID, 5, 24},
@@ -293,7 +294,7 @@ TEST(tie_breaker_considers_only_the_tied_partitions)
     check_lines(LMS, lines, ARRAY_COUNT(lines));
 }
 
-/* U14 without agreement: three unknown nodes do not make one node of four a majority. */
+/* Defect U14, with conflicting reports: three unknown IDs must not make one node of four a majority. */
 TEST(only_configured_nodes_count_towards_a_majority)
 {
     uint32_t padded[] = {1, 7, 8, 9};

@@ -20,7 +20,7 @@
 static struct owner *owner;
 static uint64_t now_ms;
 static char output[1024];
-static uint64_t proven; /* newest keep-alive that was taken */
+static uint64_t proven; /* the latest keep-alive that etcd has accepted */
 
 static void print(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
@@ -89,7 +89,10 @@ static struct wire_bytes bytes(const char *text)
     return (struct wire_bytes){(const uint8_t *)text, strlen(text)};
 }
 
-/* The keep-alive is taken; the other arbiter's key is at `other`, 0: it is gone. */
+/*
+ * Completes a keep-alive at `revision`. `other` is the revision of the other arbiter's key, or 0 if it is
+ * gone.
+ */
 static const char *keepalive_done(uint64_t revision, uint64_t other)
 {
     struct owner_peer peers[] = {{ME, revision}, {OTHER, other}};
@@ -141,7 +144,7 @@ static int finish(void **state)
 
 FIXTURE(begin, finish);
 
-/* A new cluster, ours at revision 12. */
+/* Acquires a new cluster, whose record is written at revision 12. */
 static void own(void)
 {
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "write@0 owner 1 []");
@@ -181,7 +184,7 @@ TEST(etcd_writes_are_rate_limited_per_cluster)
     assert_string_equal(written(OWNER_DONE, ++revision, 0, ""), "persisted 1000");
     assert_in_range(flood(&revision), 4, 5);
 
-    /* Its nodes leave and return: the debt stays. */
+    /* The rate limit still applies after the cluster's nodes have left and returned. */
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET}), "");
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "");
     assert_non_null(strstr(next_keepalive(++revision, 0), "owner 1 []"));
@@ -195,14 +198,14 @@ TEST(etcd_writes_are_rate_limited_per_cluster)
     assert_true(now_ms - forgotten_ms >= 9900);
 }
 
-/* What was not answered, or refused, says nothing about what is in force. */
+/* After an unanswered or refused write, the arbiter cannot know which record etcd holds. */
 TEST(unanswered_write_is_retried_until_it_is_confirmed)
 {
     own();
     persist("a", 1);
     assert_string_equal(written(OWNER_UNANSWERED, 0, 0, ""), "write@12 owner 1 [a]");
     assert_string_equal(written(OWNER_REFUSED, 13, ME, "a"),
-                        "write@13 owner 1 [a]"); /* it was taken after all */
+                        "write@13 owner 1 [a]"); /* the first write had succeeded */
     assert_string_equal(written(OWNER_DONE, 14, 0, ""), "persisted 1");
 }
 
@@ -210,7 +213,8 @@ TEST(cluster_is_not_taken_from_a_live_arbiter)
 {
     step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     assert_string_equal(written(OWNER_REFUSED, 5, OTHER, "x"), "keep-alive@10");
-    assert_string_equal(keepalive_done(12, 9), "keep-alive@10"); /* it was there, but is it still? */
+    /* The other arbiter's key has not changed yet. */
+    assert_string_equal(keepalive_done(12, 9), "keep-alive@10");
     assert_string_equal(keepalive_done(13, 9), "keep-alive@10");
     assert_string_equal(keepalive_done(15, 14), "another's");
 }
@@ -219,7 +223,10 @@ TEST(dead_arbiter_is_evicted_and_its_cluster_taken_over)
 {
     step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     written(OWNER_REFUSED, 5, OTHER, "x");
-    /* Keep-alives follow each other as fast as they may, but only one in 100 ms counts. */
+    /*
+     * However fast the keep-alives follow each other, only one per OWNER_KEEPALIVE_MS counts towards an
+     * eviction.
+     */
     for (uint64_t revision = 12; now_ms <= 1000 + 6 * OWNER_KEEPALIVE_MS; now_ms += OWNER_PACE_MS)
         assert_string_equal(keepalive_done(revision++, 9), "keep-alive@10");
     assert_string_equal(keepalive_done(98, 9), "evict 2@9; keep-alive@10");
@@ -227,7 +234,6 @@ TEST(dead_arbiter_is_evicted_and_its_cluster_taken_over)
     assert_string_equal(written(OWNER_DONE, 101, 0, ""), "ours [x]");
 }
 
-/* The former record may still be on its way when the next node comes. */
 TEST(cluster_can_be_reacquired_while_its_release_is_in_flight)
 {
     own();
@@ -239,7 +245,6 @@ TEST(cluster_can_be_reacquired_while_its_release_is_in_flight)
     assert_string_equal(written(OWNER_DONE, 17, 0, ""), "ours [-]");
 }
 
-/* A keep-alive proves what was said before it left. */
 TEST(keepalive_proves_ownership_only_up_to_the_time_it_was_sent)
 {
     uint64_t first = owner_next_keepalive(owner);
@@ -266,7 +271,7 @@ TEST(arbiter_stops_when_etcd_refuses_its_keepalive)
                         "end");
 }
 
-/* A copy of the store from yesterday. */
+/* This happens if etcd is restored from an old backup. */
 TEST(arbiter_stops_when_the_etcd_revision_goes_backwards)
 {
     assert_string_equal(next_keepalive(9, 0), "end");
@@ -324,7 +329,7 @@ TEST_WITH(client_is_disconnected_if_another_arbiter_owns_its_cluster, begin_arbi
     assert_null(driver_cluster(&d));
 }
 
-/* Node 2 holds a vote on record: node 1 gets it when that has passed, and not before. */
+/* The record says that node 2 holds the vote for 5 s, so node 1 gets it only after that time. */
 TEST_WITH(takeover_waits_for_recorded_grants_to_expire, begin_arbiter, finish_arbiter)
 {
     assert_string_equal(driver_acquired(&d, "2", 5000), "1<INIT_REPLY 0");
@@ -334,7 +339,7 @@ TEST_WITH(takeover_waits_for_recorded_grants_to_expire, begin_arbiter, finish_ar
     assert_null(strstr(d.record, "incomplete"));
 }
 
-/* Without a record there may be any number of votes; the next arbiter has to know that, too. */
+/* Without a record, any node may hold a vote, and the next arbiter that takes over must know that too. */
 TEST_WITH(cluster_without_a_record_waits_and_is_recorded_as_incomplete, begin_arbiter, finish_arbiter)
 {
     assert_string_equal(driver_acquired_without(&d, true), "1<INIT_REPLY 0");
@@ -345,7 +350,7 @@ TEST_WITH(cluster_without_a_record_waits_and_is_recorded_as_incomplete, begin_ar
     assert_non_null(strstr(d.record, "incomplete"));
 }
 
-/* Both nodes report, so both get the vote at once; the record is completed when the time has passed. */
+/* Both nodes report one ring, so both get the vote at once, although the record is still incomplete. */
 TEST_WITH(incomplete_flag_is_cleared_after_the_grace_period, begin_arbiter, finish_arbiter)
 {
     driver_acquired_without(&d, true);
@@ -363,7 +368,7 @@ TEST_WITH(incomplete_flag_is_cleared_after_the_grace_period, begin_arbiter, fini
     assert_null(strstr(d.record, "incomplete"));
 }
 
-/* The node disconnected while the store was asked. */
+/* The node disconnects before etcd has answered. */
 TEST_WITH(acquired_cluster_is_released_if_its_client_has_already_left, begin_arbiter, finish_arbiter)
 {
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
@@ -372,7 +377,7 @@ TEST_WITH(acquired_cluster_is_released_if_its_client_has_already_left, begin_arb
     assert_null(driver_cluster(&d));
 }
 
-/* Each keep-alive is a write, and any member can ask for one. */
+/* Each keep-alive is a write to etcd, and any node can trigger an urgent one. */
 TEST(urgent_keepalives_are_rate_limited)
 {
     unsigned count = 0;

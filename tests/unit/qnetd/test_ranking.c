@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The order of preference among rival partitions: it is total, the same from whichever side and in whatever
- * order it is examined, and each criterion counts only where all before it are equal.
+ * Tests the ranking of rival partitions. Two partitions never rank equal, the winner does not depend on the
+ * order in which they are examined, and a criterion counts only if all earlier ones tie.
  */
 #include <string.h>
 
@@ -48,12 +48,14 @@ TEST(each_criterion_applies_only_when_all_earlier_ones_tie)
         enum ranking_criterion by;
     } cases[] = {
         {"U|PP", WIRE_TIE_BREAKER_LOWEST, 0, false, 1, RANKING_SCORE},
-        {"*U|UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 1, RANKING_SCORE}, /* size before history */
+        /* The larger partition beats the previous winner. */
+        {"*U|UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 1, RANKING_SCORE},
         {"P|UU", WIRE_TIE_BREAKER_LOWEST, 0, false, 1, RANKING_REPORTING},
         {"*P|UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 1, RANKING_REPORTING},
         {"U|*U", WIRE_TIE_BREAKER_LOWEST, 0, true, 1, RANKING_KEEP_ACTIVE},
         {"U|*U", WIRE_TIE_BREAKER_LOWEST, 0, false, 0, RANKING_TIE_BREAKER},
-        {"*U|*U", WIRE_TIE_BREAKER_HIGHEST, 0, true, 1, RANKING_TIE_BREAKER}, /* both: no preference */
+        /* If both partitions contain previous winners, the tie-breaker decides. */
+        {"*U|*U", WIRE_TIE_BREAKER_HIGHEST, 0, true, 1, RANKING_TIE_BREAKER},
         {"U|U", WIRE_TIE_BREAKER_HIGHEST, 0, false, 1, RANKING_TIE_BREAKER},
         {"U|U", WIRE_TIE_BREAKER_NODE_ID, 2, false, 1, RANKING_TIE_BREAKER},
         {"U|U", WIRE_TIE_BREAKER_NODE_ID, 99, false, 0, RANKING_LOWEST_NODE},
@@ -69,7 +71,10 @@ TEST(each_criterion_applies_only_when_all_earlier_ones_tie)
     }
 }
 
-/* The old holder goes first, even against a better score, until all holders are back. */
+/*
+ * Until all previous holders have reconnected, a partition with such a holder wins even against a better
+ * score.
+ */
 TEST(previous_holder_outranks_a_better_score_after_an_arbiter_restart)
 {
     struct split split;
@@ -116,7 +121,8 @@ static void check_any_order(struct split *split)
     forward = ranking_best(&view.view, anybody);
     assert_true(forward.winner >= 0 && (size_t)forward.winner < count);
     assert_int_equal(forward.rival == VERDICT_NOBODY, count == 1);
-    assert_true(count == 1 || forward.decided_by < RANKING_NO_RIVAL); /* total: never equal */
+    /* Some criterion always decides between two partitions. */
+    assert_true(count == 1 || forward.decided_by < RANKING_NO_RIVAL);
     reverse(view.partitions, count);
     backward = ranking_best(&view.view, anybody);
     assert_int_equal(backward.winner, (int)count - 1 - forward.winner);
@@ -138,7 +144,10 @@ static void check_heuristics(struct split *split)
     split_each_heuristics(split, check_histories);
 }
 
-/* Defects U6, U18: the upstream arbiter's answer depends on which client it examines first. */
+/*
+ * Covers defects U6 and U18 of docs/spec/defects.md: the upstream arbiter's answer depends on which client it
+ * examines first.
+ */
 TEST(winner_is_independent_of_partition_order)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_FFSPLIT, WIRE_ALGORITHM_LMS};

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which clients were refused recently: one entry per address, removed when the client is admitted, limited in
- * time and number. */
+/*
+ * Tests the list of recently refused clients. It has one entry per address, which is removed when the client
+ * is admitted. Entries are limited in age and number.
+ */
 #include <stdio.h>
 #include <string.h>
 

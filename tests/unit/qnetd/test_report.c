@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The reports and requests of a READY client: the vote in each reply, for each algorithm, kind of list and
- * situation, and which reports are refused (docs/spec/qnet-protocol.md section 8, docs/spec/arbitration.md
- * sections 3 to 6).
+ * Tests how the arbiter answers the reports and requests of an admitted client: the vote in each reply, for
+ * each algorithm and kind of node list, and which reports are refused. See docs/spec/qnet-protocol.md section
+ * 8 and docs/spec/arbitration.md sections 3 to 6.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +23,10 @@ static struct driver d;
 
 DRIVER_FIXTURE(d);
 
-/* A client that has said INIT (ring 1.1 for node 1) and nothing since. */
+/*
+ * Connects a client and sends PREINIT and INIT, but no reports. The node ID is the slot number, and node 1
+ * names ring 1.1.
+ */
 static void ready(int slot, enum wire_algorithm algorithm)
 {
     driver_connect(&d, slot);
@@ -39,10 +42,13 @@ struct votes {
     const char *membership;
     const char *quorum;
     const char *heuristics;
-    const char *ask; /* NULL: SERVER_ERROR 14 */
+    const char *ask; /* NULL if SERVER_ERROR 14 is expected */
 };
 
-/* Sends all five once; `ring` is what the replies must name. The membership comes last. */
+/*
+ * Sends each kind of report or request once and compares the replies with `votes`. `ring` is the ring ID that
+ * the replies must carry. The membership is sent last, and only if `votes` has a reply for it.
+ */
 static void check_votes(int slot, const struct votes *votes, const char *nodes, const char *ring)
 {
     char expected[256];
@@ -72,7 +78,7 @@ TEST(replies_before_any_membership_report_match_the_spec)
     for (int algorithm = WIRE_ALGORITHM_TEST; algorithm <= LMS; algorithm++) {
         driver_init(&d);
         ready(1, (enum wire_algorithm)algorithm);
-        check_votes(1, all[algorithm], "1,2", "1.1"); /* the ring of INIT */
+        check_votes(1, all[algorithm], "1,2", "1.1"); /* 1.1 is the ring ID sent in INIT */
     }
 }
 
@@ -138,7 +144,10 @@ TEST(replies_to_a_losing_node_match_the_spec)
     }
 }
 
-/* Undecided: the client is told to wait, but a reply does not withdraw a vote already in force. */
+/*
+ * While the arbiter cannot decide, it tells the client to wait. Such a reply does not withdraw a vote that is
+ * already in force.
+ */
 TEST(conflicting_memberships_get_wait_replies_and_change_no_vote)
 {
     static const char *const asked[] = {NULL, "2<SERVER_ERROR 14", "2<ASK_FOR_VOTE_REPLY ASK_LATER 2.12",
@@ -181,7 +190,7 @@ TEST(lms_grants_the_vote_without_a_configured_node_list)
     }
 }
 
-/* S34: no safety at all, and nothing is remembered, recorded or waited for. */
+/* The "test" algorithm gives no safety. The arbiter keeps no grants, writes no records and never waits. */
 TEST(every_partition_gets_an_ack_under_the_test_algorithm)
 {
     for (int node = 1; node <= 2; node++) {
@@ -210,7 +219,7 @@ TEST(ffsplit_rejects_node_lists_that_omit_the_sender)
         assert_string_equal(driver_membership(&d, 1, lists[i], 1, 8, U), "1<SERVER_ERROR 19");
         assert_false(driver_cluster(&d)->members->reported.has_config ||
                      driver_cluster(&d)->members->reported.has_membership);
-        /* What was accepted before stays. */
+        /* A rejected list leaves the previously accepted one in place. */
         driver_config(&d, 1, "1,2");
         driver_membership(&d, 1, "1,2", 1, 8, PASS);
         driver_config(&d, 1, lists[i]);
@@ -237,7 +246,7 @@ TEST(two_node_lms_rejects_a_config_without_exactly_two_nodes)
     }
 }
 
-/* Defect U14. */
+/* Covers defect U14 of docs/spec/defects.md. */
 TEST(lms_adds_the_sender_to_its_reported_membership)
 {
     ready(1, LMS);
@@ -265,7 +274,7 @@ TEST(node_list_beyond_the_cluster_size_limit_is_rejected)
     }
 }
 
-/* Required TLVs left out one by one (spec section 3). */
+/* Each case omits one required TLV (docs/spec/qnet-protocol.md section 3). */
 TEST(messages_without_required_tlvs_are_rejected)
 {
     static const struct {
@@ -329,8 +338,8 @@ TEST(set_option_with_an_invalid_heartbeat_changes_nothing)
 }
 
 /*
- * A reply with HEARTBEAT_INTERVAL makes an upstream client restart its echoes: only the client that asked
- * gets it.
+ * A reply with HEARTBEAT_INTERVAL makes an upstream client restart its echo requests, so the TLV is included
+ * only if the request had it.
  */
 TEST(set_option_reply_contains_only_the_requested_options)
 {
@@ -356,12 +365,16 @@ TEST(enabling_keep_active_partition_triggers_no_new_decision)
                             node == 1 ? "1<SET_OPTION_REPLY" : "2<SET_OPTION_REPLY");
 }
 
-/* One client without it disables it for the cluster; a client that does not report has no say (U3). */
+/*
+ * The keep-active-partition rule applies only if every reporting client has enabled it. Clients that have not
+ * reported do not count (defect U3 of docs/spec/defects.md).
+ */
 TEST(one_reporting_client_can_switch_keep_active_partition_off)
 {
     for (int with = 0; with < 2; with++) {
         driver_init(&d);
-        for (int node = 3; node <= 4; node++) { /* S12: {3,4} first */
+        /* The partition {3,4} reports first and gets the vote. */
+        for (int node = 3; node <= 4; node++) {
             driver_join(&d, node, (uint32_t)node, FF, "1,2,3,4");
             driver_keep_active(&d, node, true);
             driver_membership(&d, node, "3,4", 3, 12, U);
@@ -373,7 +386,8 @@ TEST(one_reporting_client_can_switch_keep_active_partition_off)
         }
         for (int node = 1; node <= 4; node++)
             driver_confirm(&d, node);
-        driver_pass(&d, 4000); /* until {1,2} is no longer new */
+        /* Wait until nodes 1 and 2 no longer count as newly connected. */
+        driver_pass(&d, 4000);
         for (int node = 1; node <= 4; node++)
             driver_confirm(&d, node);
         assert_int_equal(driver_grant(&d, 3), with == 1 ? GRANT_HELD : GRANT_NONE);
@@ -383,12 +397,16 @@ TEST(one_reporting_client_can_switch_keep_active_partition_off)
 
 /* ---- heuristics ---- */
 
-/* The latest of either kind counts; a membership list without the TLV means "undefined" again. */
+/*
+ * The latest heuristics result counts, whether it came with a membership list or in HEURISTICS_CHANGE. A
+ * membership list without the TLV resets the result to "undefined".
+ */
 TEST(membership_report_without_heuristics_resets_them_to_undefined)
 {
     for (int node = 1; node <= 2; node++) {
         driver_join(&d, node, (uint32_t)node, FF, "1,2");
-        driver_pass(&d, 4000); /* until it is no longer new */
+        /* Wait until the node no longer counts as newly connected. */
+        driver_pass(&d, 4000);
         driver_membership(&d, node, node == 1 ? "1" : "2", (uint32_t)node, 8, node == 1 ? FAIL : U);
     }
     driver_confirm(&d, 1);
@@ -422,7 +440,6 @@ TEST(unchanged_decision_is_resent_only_after_a_new_membership_report)
     }
 }
 
-/* RING: a vote only ever names the ring that its client reported last. */
 TEST(vote_carries_the_ring_id_last_reported_by_its_recipient)
 {
     for (int node = 1; node <= 3; node++)

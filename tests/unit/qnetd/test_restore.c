@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter starts: with records of its earlier grants, without any, and with devices of both kinds. The
- * upstream arbiter forgets (defects U5, U22). (docs/design/safety.md.)
+ * Tests how the arbiter starts, with and without records of its earlier grants (docs/design/safety.md). The
+ * upstream arbiter forgets its grants when it restarts (defects U5 and U22 of docs/spec/defects.md).
  */
 #include <string.h>
 
@@ -25,7 +25,10 @@ static void start(bool complete)
     driver_init_with(&d, &settings, complete);
 }
 
-/* Time passes while these slots send echoes. */
+/*
+ * Advances the time by `ms`, while the clients in `slots` (one digit each) send an echo request every second.
+ * Returns the output of the arbiter's timers.
+ */
 static const char *pass_alive(uint64_t ms, const char *slots)
 {
     static char all[4096];
@@ -44,7 +47,10 @@ static const char *pass_alive(uint64_t ms, const char *slots)
 
 /* ---- with records ---- */
 
-/* Defects U5 and U22. S8: the first partition to return must not get what the other may still hold. */
+/*
+ * Covers defects U5 and U22 of docs/spec/defects.md. The first partition to reconnect must not get a vote
+ * that the other partition may still hold.
+ */
 TEST(arbiter_restart_does_not_move_the_vote_to_the_other_partition)
 {
     start(true);
@@ -54,8 +60,7 @@ TEST(arbiter_restart_does_not_move_the_vote_to_the_other_partition)
         assert_null(strstr(driver_membership(&d, node, "3,4", 3, 12, U), "VOTE_INFO ACK"));
     }
     driver_join(&d, 1, 1, FF, "1,2,3,4");
-    /* Losers need not confirm what they never had before the holders are served again; they are told at
-     * once. */
+    /* Nodes 3 and 4 get their NACK as soon as a previous holder reports. */
     assert_non_null(
         strstr(driver_membership(&d, 1, "1,2", 1, 12, U), "3<VOTE_INFO NACK 3.12; 4<VOTE_INFO NACK 3.12"));
     driver_confirm(&d, 3);
@@ -91,7 +96,6 @@ TEST(other_partition_waits_exactly_the_recorded_lease_time)
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-/* What the record does not name was not granted: other clusters, other nodes. */
 TEST(restored_grants_do_not_delay_other_clusters)
 {
     start(true);
@@ -135,7 +139,10 @@ TEST(restoring_a_record_twice_keeps_one_cluster_with_the_longer_lease)
     assert_null(driver_cluster(&d));
 }
 
-/* The former algorithm is not on record: expiring grants count under the cluster's present one. */
+/*
+ * The record does not name the algorithm, so restored grants apply under whichever algorithm the cluster uses
+ * now.
+ */
 TEST(restored_grants_also_apply_under_another_algorithm)
 {
     start(true);
@@ -246,22 +253,25 @@ TEST(unchanged_record_is_not_rewritten_while_its_write_is_pending)
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "1<VOTE_INFO ACK 1.8");
 }
 
-/* The answer comes while the decision is waiting for something else: it is remembered. */
+/*
+ * The write completes while the decision is blocked by conflicting reports. The arbiter must remember the
+ * completion.
+ */
 TEST(write_completed_during_a_membership_conflict_is_not_repeated)
 {
     start(true);
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
-    driver_membership(&d, 1, "1", 1, 8, U); /* to be recorded: 1 */
+    driver_membership(&d, 1, "1", 1, 8, U); /* starts the write of node 1's grant */
     driver_join(&d, 2, 2, FF, "1,2");
-    driver_membership(&d, 2, "1,2", 2, 8, U); /* contradicts: wait */
+    driver_membership(&d, 2, "1,2", 2, 8, U); /* contradicts node 1's report */
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "");
     assert_non_null(strstr(driver_membership(&d, 2, "2", 2, 9, U), "2<VOTE_INFO NACK 2.9"));
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.8");
     assert_int_equal(d.persist_count, 1);
 }
 
-/* Its vote lasts longer now than the record says. */
+/* With a longer heartbeat interval, the node's vote would outlast the lease time in the record. */
 TEST(longer_heartbeat_updates_the_persisted_lease_time)
 {
     start(true);
@@ -275,7 +285,7 @@ TEST(longer_heartbeat_updates_the_persisted_lease_time)
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
 }
 
-/* Whether or not the disk has answered: no record may stay behind for a cluster that is gone. */
+/* A removed cluster must leave no record behind, even if the write is still pending. */
 TEST(record_is_deleted_when_its_cluster_is_removed)
 {
     for (int answered = 0; answered < 2; answered++) {
@@ -303,7 +313,10 @@ TEST(half_of_a_cluster_waits_for_the_startup_grace_period)
     assert_non_null(strstr(driver_pass(&d, 1), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12"));
 }
 
-/* All are connected, so all can be asked to withdraw what they may hold: no need to wait. */
+/*
+ * Once all nodes are connected, the arbiter can ask each to withdraw any vote it holds, so it need not wait
+ * for leases to expire.
+ */
 TEST(grace_period_ends_when_all_nodes_have_reported)
 {
     start(false);
@@ -311,7 +324,8 @@ TEST(grace_period_ends_when_all_nodes_have_reported)
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_join(&d, 1, 1, FF, "1,2");
     assert_non_null(strstr(driver_membership(&d, 1, "1", 1, 12, U), "2<VOTE_INFO NACK 2.12"));
-    assert_int_equal(driver_grant(&d, 2), GRANT_HELD); /* for all we know */
+    /* Without records, the arbiter must assume that node 2 holds a vote. */
+    assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
@@ -322,7 +336,10 @@ TEST(majority_gets_the_vote_during_the_grace_period)
     assert_non_null(strstr(driver_membership(&d, 2, "1,2,3", 2, 12, U), "2<VOTE_INFO ACK 2.12"));
 }
 
-/* Quorate only with the vote, and the other holder may have another configuration. */
+/*
+ * Two of three nodes are quorate only with the arbiter's vote. The absent node may still hold that vote,
+ * under a different configuration.
+ */
 TEST(two_of_three_nodes_wait_for_the_grace_period)
 {
     start(false);
@@ -333,8 +350,8 @@ TEST(two_of_three_nodes_wait_for_the_grace_period)
 }
 
 /*
- * Our device with a short lease connected first; the one that may still vote can be an upstream one. Where no
- * timeout is set, our device has H = 2 s, and an unknown upstream one 8 s.
+ * A Quorate device with a short lease connects first, but the absent node may run an upstream device. The
+ * default heartbeat interval is 2 s for Quorate's device and 8 s for upstream's.
  */
 TEST(grace_period_assumes_the_lease_of_an_upstream_device)
 {
@@ -347,7 +364,7 @@ TEST(grace_period_assumes_the_lease_of_an_upstream_device)
     assert_non_null(strstr(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12"));
 }
 
-/* A client with a long heartbeat makes its own cluster wait, and proves nothing about others. */
+/* A client with a long heartbeat interval lengthens the grace period of its own cluster only. */
 TEST(each_cluster_has_its_own_grace_period)
 {
     uint64_t start_ms;
@@ -376,7 +393,7 @@ TEST(incomplete_lms_cluster_waits_for_the_grace_period)
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-/* No node can be outside it, so none can hold a vote against it. */
+/* The partition contains every configured node, so no node outside it can hold a vote. */
 TEST(complete_lms_cluster_gets_the_vote_during_the_grace_period)
 {
     start(false);
@@ -384,10 +401,13 @@ TEST(complete_lms_cluster_gets_the_vote_during_the_grace_period)
     assert_non_null(strstr(driver_membership(&d, 2, "1,2,3", 2, 12, U), "2<VOTE_INFO ACK 2.12"));
 }
 
-/* Lms accepts a node list of any kind, or none: then it is never certain that all nodes are connected. */
+/*
+ * Under lms, a client may send any list of configured nodes, or none. Without a usable list, the arbiter can
+ * never be sure that all nodes are connected.
+ */
 TEST(cluster_of_unknown_size_waits_for_the_grace_period)
 {
-    static const char *const configs[] = {"", "1"}; /* empty; without the node itself */
+    static const char *const configs[] = {"", "1"}; /* an empty list, and one that omits the sender */
 
     for (int i = 0; i < 3; i++) {
         start(false);
@@ -402,7 +422,10 @@ TEST(cluster_of_unknown_size_waits_for_the_grace_period)
     }
 }
 
-/* Two of our devices, which prove nothing about 8 s, report as one whole cluster. */
+/*
+ * Starts the arbiter without records. Both nodes of a cluster then connect, as Quorate devices with a 2 s
+ * heartbeat, and report the full membership.
+ */
 static void start_without_records_and_have_all_report(enum wire_algorithm algorithm)
 {
     start(false);
@@ -415,7 +438,10 @@ static void start_without_records_and_have_all_report(enum wire_algorithm algori
     }
 }
 
-/* From then on every vote is known: nodes that vanish are waited for as at any other time. */
+/*
+ * Once all nodes have reported, every vote is known. If a node then disconnects, the arbiter waits only for
+ * that node's lease.
+ */
 TEST(grace_period_does_not_resume_when_a_known_node_disconnects)
 {
     static const enum wire_algorithm algorithms[] = {FF, LMS};
@@ -444,8 +470,10 @@ TEST(report_from_only_one_node_does_not_end_the_grace_period)
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-/* A node that was not configured when all reported: nothing is known about it, nor about other changes made
- * with it. */
+/*
+ * The arbiter knows nothing about a node that was not yet configured when all nodes reported, so that node
+ * might hold a vote.
+ */
 TEST(adding_a_node_to_the_config_resumes_the_grace_period)
 {
     uint64_t start_ms;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The arbiter's list of revoked certificates: missing, damaged, repaired, at run time and at the start. */
+/*
+ * Tests how the arbiter handles a list of revoked certificates that is missing, damaged or repaired, both at
+ * startup and while it runs.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -133,7 +136,7 @@ static void on_awaited_change(void *data)
     qb_loop_stop(loop);
 }
 
-/* As the log tells the administrator to do it, with nothing but rm or cp. */
+/* The log tells the administrator to remove or replace a damaged list, so rm or cp alone must be enough. */
 TEST(removing_or_replacing_the_list_is_detected_without_a_reload)
 {
     qb_loop_timer_handle timer;

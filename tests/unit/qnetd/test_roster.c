@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The roster of clusters, with a real directory: what it remembers, and how little it writes. */
+/*
+ * Tests what the roster of clusters remembers and that it avoids needless writes. The tests use a real
+ * directory.
+ */
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -88,7 +91,10 @@ static int tear_down(void **state)
 
 FIXTURE(set_up, tear_down);
 
-/* The node's INIT and node list, which the logic has seen before. */
+/*
+ * Tells the roster about a node's INIT and node list, and waits for the writes. The arbiter logic must
+ * already have processed both messages.
+ */
 static struct roster_node *arrive(const char *cluster, uint32_t id, bool is_verified)
 {
     struct roster_node *node =

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One connection's protocol: every message in every state under every TLS policy, identity, certificates,
- * deadlines. (The table of qnetd/logic/arbiter.h; docs/spec/qnet-protocol.md sections 5.3, 6, 8.7, 9, 10.2.)
+ * Tests the protocol of one connection: every message in every state under every TLS policy, the client's
+ * identity, certificates and deadlines. See the table in qnetd/logic/arbiter.h, and
+ * docs/spec/qnet-protocol.md sections 5.3, 6, 8.7, 9 and 10.2.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,7 +33,10 @@ static void start(enum wire_tls_supported tls, bool cert_required)
 
 enum position { CONNECTED, PREINITED, SECURING, PREINITED_SECURED, READY, READY_SECURED, POSITION_COUNT };
 
-/* Brings slot 1 there. False: this policy does not allow it. */
+/*
+ * Connects slot 1 and advances it to `position`. Returns false if the TLS policy makes that position
+ * unreachable.
+ */
 static bool go_to(enum position position, enum wire_tls_supported tls)
 {
     bool secured = position == PREINITED_SECURED || position == READY_SECURED;
@@ -56,7 +60,9 @@ static bool go_to(enum position position, enum wire_tls_supported tls)
     return true;
 }
 
-/* A message of that type with everything it needs; sent to slot 1. */
+/*
+ * Sends a well-formed message of the given type from the client in slot 1, and returns the arbiter's output.
+ */
 static const char *send_type(enum wire_type type)
 {
     struct wire_message *m = calloc(1, sizeof(*m));
@@ -203,7 +209,10 @@ static void check_undecodable(enum position position, enum wire_tls_supported tl
         assert_string_equal(driver_undecodable(&d, 1, WIRE_INIT, 0), "1<CLOSE");
 }
 
-/* ... before state and TLS are looked at, and it costs nobody the connection. */
+/*
+ * A decoding error is reported before the state and the TLS policy are checked, and the connection stays
+ * open.
+ */
 TEST(undecodable_message_gets_an_error_reply_outside_the_tls_handshake)
 {
     for_each_position(check_undecodable);
@@ -229,7 +238,7 @@ TEST(preinit_reply_states_the_tls_policy)
             driver_connect(&d, 1);
             driver_preinit(&d, 1, "C");
             assert_int_equal(d.message.u.preinit_reply.tls_supported, tls);
-            /* also with -s off */
+            /* The flag is reported even if TLS is switched off (-s off). */
             assert_int_equal(d.message.u.preinit_reply.tls_client_cert_required, cert_required);
             assert_int_equal(d.message.seq, 7);
         }
@@ -249,7 +258,7 @@ TEST(preinit_without_a_cluster_name_fails_and_can_be_retried)
     free(m);
 }
 
-/* ---- one identity for life: P2, P3, P9 ---- */
+/* ---- a connection cannot change its identity ---- */
 
 static const struct member *only_member(void)
 {
@@ -261,7 +270,7 @@ static const struct member *only_member(void)
     return cluster->members;
 }
 
-/* Defect P2. */
+/* Covers defect P2 of docs/spec/defects.md. */
 TEST(second_init_does_not_change_the_session)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_TEST, FF, WIRE_ALGORITHM_2NODELMS,
@@ -282,12 +291,13 @@ TEST(second_init_does_not_change_the_session)
             assert_int_equal(driver_cluster(&d)->algorithm, algorithms[first]);
             assert_int_equal(driver_cluster(&d)->tie_breaker.mode, WIRE_TIE_BREAKER_LOWEST);
             assert_non_null(strstr(driver_membership(&d, 1, "1,2", 1, 12, U), "1<NODE_LIST_REPLY"));
-            assert_string_equal(driver_pass(&d, 11999), ""); /* the dead peer timer too is the first one's */
+            /* The dead peer timer also keeps the heartbeat interval of the first INIT. */
+            assert_string_equal(driver_pass(&d, 11999), "");
             assert_string_equal(driver_pass(&d, 1), "1<CLOSE");
         }
 }
 
-/* Defect P2. */
+/* Covers defect P2 of docs/spec/defects.md. */
 TEST(refused_init_creates_no_cluster_and_can_be_retried)
 {
     driver_connect(&d, 1);
@@ -302,11 +312,13 @@ TEST(refused_init_creates_no_cluster_and_can_be_retried)
 }
 
 /*
- * Defects P3 and P9. A certificate for cluster C must not become one for cluster D by sending PREINIT again.
+ * Covers defects P3 and P9 of docs/spec/defects.md. A certificate for cluster C must not become one for
+ * cluster D by sending PREINIT again.
  */
 TEST(second_preinit_cannot_change_the_cluster_name)
 {
-    for (int when = 0; when < 3; when++) { /* before the handshake, after it, after INIT */
+    /* The second PREINIT is sent before the handshake, after the handshake, or after INIT. */
+    for (int when = 0; when < 3; when++) {
         start(WIRE_TLS_REQUIRED, true);
         driver_connect(&d, 1);
         driver_preinit(&d, 1, "C");
@@ -325,20 +337,24 @@ TEST(second_preinit_cannot_change_the_cluster_name)
     }
 }
 
-/* Defect P3. */
+/* Covers defect P3 of docs/spec/defects.md. */
 TEST(second_starttls_is_rejected)
 {
     start(WIRE_TLS_REQUIRED, true);
     assert_true(go_to(READY_SECURED, WIRE_TLS_REQUIRED));
     assert_string_equal(send_type(WIRE_STARTTLS), "1<SERVER_ERROR 8");
-    assert_string_equal(driver_tls(&d, 1, "D"), ""); /* no handshake is under way: ignored */
+    /* A handshake result is ignored while no handshake is under way. */
+    assert_string_equal(driver_tls(&d, 1, "D"), "");
     assert_true(only_member()->tls_cert_verified);
     assert_string_equal(driver_echo(&d, 1), "1<ECHO_REPLY");
 }
 
 /* ---- certificates ---- */
 
-/* What happens to a client of that cluster with these names in its certificate. */
+/*
+ * Connects a client for `cluster` whose certificate has the given names. Returns the arbiter's output at the
+ * end of the handshake.
+ */
 static const char *present(const char *cluster, const char *const *names, size_t count)
 {
     driver_connect(&d, 1);
@@ -347,7 +363,7 @@ static const char *present(const char *cluster, const char *const *names, size_t
     return driver_tls_names(&d, 1, names, count);
 }
 
-/* Defect P12. */
+/* Covers defect P12 of docs/spec/defects.md. */
 TEST(certificate_for_another_cluster_is_rejected_and_logged)
 {
     static const struct {
@@ -359,7 +375,7 @@ TEST(certificate_for_another_cluster_is_rejected_and_logged)
         {"Alpha", {"alpha"}, false},
         {"alpha", {"ALPHA"}, false},
         {"my_cluster 1", {"my_cluster 1"}, true},
-        {"Alpha", {"alpha", "Alpha"}, false}, /* only the first of the alternative names */
+        {"Alpha", {"alpha", "Alpha"}, false}, /* only the first name counts */
         {"Alpha", {"Alpha", "Beta"}, true},
         {"Alpha", {NULL}, false},
         {"Alpha", {"Alph"}, false},
@@ -369,7 +385,7 @@ TEST(certificate_for_another_cluster_is_rejected_and_logged)
         {"Alpha", {"Beta", "Gamma"}, false},
         {"a.wild.org", {"*.wild.org"}, false}, /* no wildcards */
         {"*.wild.org", {"a.wild.org"}, false},
-        {"", {""}, false}, /* nobody is the nameless cluster */
+        {"", {""}, false}, /* an empty cluster name never matches */
         {"", {NULL}, false},
     };
 
@@ -383,14 +399,15 @@ TEST(certificate_for_another_cluster_is_rejected_and_logged)
                             cases[i].accepted ? "" : "1<CLOSE");
         if (cases[i].accepted) {
             assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<INIT_REPLY 0");
-        } else { /* P12: the log says what the client cannot know */
+        } else { /* only the arbiter's log gives the reason */
             assert_non_null(strstr(d.notes, "the client's certificate is for"));
         }
     }
 }
 
 /*
- * Otherwise it could report as node 1 and shut down cleanly, and node 2 would get the vote that node 1 holds.
+ * Otherwise a client from cluster "c" could pose as node 1 of "C" and announce a clean shutdown. Node 2 would
+ * then get the vote that the real node 1 still holds.
  */
 TEST(certificate_name_that_differs_in_case_is_rejected)
 {
@@ -401,7 +418,7 @@ TEST(certificate_name_that_differs_in_case_is_rejected)
     assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
 }
 
-/* A cluster's name may contain any byte; a C string that ends early must not be mistaken for it. */
+/* A cluster name may contain any byte, so it must not be compared as a C string. */
 TEST(cluster_name_with_a_nul_byte_does_not_match_its_prefix)
 {
     struct wire_message *m = calloc(1, sizeof(*m));
@@ -428,7 +445,10 @@ TEST(client_certificate_is_not_checked_unless_required)
     }
 }
 
-/* P4: "on" accepts plain text without any check, which is the upstream default. Ours is to require TLS. */
+/*
+ * Upstream's default TLS mode, "on", accepts plain text without any check (defect P4 of
+ * docs/spec/defects.md). Quorate's default requires TLS.
+ */
 TEST(tls_and_client_certificates_are_required_by_default)
 {
     struct arbiter_settings settings;
@@ -440,7 +460,7 @@ TEST(tls_and_client_certificates_are_required_by_default)
     driver_connect(&d, 1);
     driver_preinit(&d, 1, "C");
     assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<SERVER_ERROR 3");
-    driver_init(&d); /* TLS possible, not required */
+    driver_init(&d); /* the driver's default makes TLS optional */
     driver_connect(&d, 1);
     driver_preinit(&d, 1, "C");
     assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<INIT_REPLY 0");
@@ -460,7 +480,7 @@ TEST(connection_without_init_is_closed_after_one_minute)
             send_type(WIRE_STARTTLS);
         for (int second = 1; second < 60; second++) {
             assert_string_equal(driver_pass(&d, 1000), "");
-            if (said < 2) /* talk does not help */
+            if (said < 2) /* other messages do not extend the deadline */
                 driver_undecodable(&d, 1, WIRE_PREINIT, 0);
         }
         assert_string_equal(driver_pass(&d, 999), "");
@@ -505,9 +525,9 @@ TEST(only_messages_of_known_types_reset_the_dead_peer_timer)
         else if (kind == 1)
             driver_undecodable(&d, 1, WIRE_ECHO_REQUEST, 0);
         else if (kind == 2)
-            send_type(WIRE_VOTE_INFO); /* server-only */
+            send_type(WIRE_VOTE_INFO); /* a type that only the server may send */
         else if (kind == 3)
-            send_type(WIRE_PREINIT); /* misplaced */
+            send_type(WIRE_PREINIT); /* not allowed in this state */
         else
             driver_skipped(&d, 1, WIRE_ERROR_UNSUPPORTED_MESSAGE);
         assert_string_equal(driver_pass(&d, 1), kind < 4 ? "" : "1<CLOSE");
@@ -516,7 +536,7 @@ TEST(only_messages_of_known_types_reset_the_dead_peer_timer)
     }
 }
 
-/* However many echoes there are, the heap is not touched before the old deadline expires. */
+/* Echo requests do not update the timer heap. The timer is moved only when its old deadline expires. */
 TEST(echo_does_not_reschedule_the_dead_peer_timer_until_it_fires)
 {
     uint64_t deadline_ms;
@@ -552,11 +572,11 @@ TEST(silent_client_stays_connected_if_dead_peer_detection_is_off)
     driver_join(&d, 1, 1, FF, "1,2");
     assert_string_equal(driver_pass(&d, 100000000), "");
     assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
-    driver_connect(&d, 2); /* INIT is still due */
+    driver_connect(&d, 2); /* the deadline for INIT still applies */
     assert_string_equal(driver_pass(&d, 60000), "2<CLOSE");
 }
 
-/* Closing takes the shell time, in which it answers nobody. */
+/* Closing connections takes time, during which the daemon answers no other client. */
 TEST(many_timed_out_connections_are_closed_in_batches)
 {
     for (int slot = 1; slot <= 60; slot++)
@@ -569,7 +589,7 @@ TEST(many_timed_out_connections_are_closed_in_batches)
 
 /* ---- limits ---- */
 
-/* Defect P10. */
+/* Covers defect P10 of docs/spec/defects.md. */
 TEST(client_limit_closes_connections_without_init_but_never_members)
 {
     struct arbiter_settings settings;
@@ -580,15 +600,16 @@ TEST(client_limit_closes_connections_without_init_but_never_members)
     driver_init_with(&d, &settings, true);
     assert_string_equal(driver_connect(&d, 1), "");
     assert_string_equal(driver_connect(&d, 2), "");
-    assert_string_equal(driver_connect(&d, 3), "1<CLOSE"); /* new connections keep nobody out */
+    /* At the limit, a new connection displaces one that has not sent INIT. */
+    assert_string_equal(driver_connect(&d, 3), "1<CLOSE");
     assert_int_equal(arbiter_client_count(d.arbiter), 2);
-    assert_string_equal(driver_preinit(&d, 1, "C"), ""); /* too late */
+    assert_string_equal(driver_preinit(&d, 1, "C"), ""); /* slot 1 is already closed */
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);
     driver_disconnect(&d, 3, ARBITER_GONE_EOF);
     driver_join(&d, 2, 1, FF, "");
     driver_join(&d, 3, 2, FF, "");
     for (int i = 0; i < 3; i++)
-        assert_string_equal(driver_connect(&d, 4), "4<CLOSE"); /* nor members in */
+        assert_string_equal(driver_connect(&d, 4), "4<CLOSE"); /* members are never displaced */
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);
     assert_string_equal(driver_connect(&d, 4), "");
 }
@@ -603,7 +624,7 @@ TEST(connection_flood_from_one_address_evicts_only_that_address)
     driver_connect(&d, 1);
     driver_connect(&d, 2);
     d.origin = 1;
-    assert_string_equal(driver_connect(&d, 3), "1<CLOSE"); /* the node */
+    assert_string_equal(driver_connect(&d, 3), "1<CLOSE"); /* a real node, from another address */
     d.origin = 0;
     assert_string_equal(driver_connect(&d, 1), "2<CLOSE");
     for (int i = 0; i < 3; i++)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The command line of corosync-qnetd: upstream names and ranges, and ours (docs/spec/tools.md sections 6 and
- * 7). */
+/*
+ * Tests the command line of corosync-qnetd: the names and ranges of upstream's options and of Quorate's own
+ * (docs/spec/tools.md sections 6 and 7).
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,7 +13,7 @@
 static struct settings settings;
 static struct q_failure why;
 
-/* Words separated by blanks. */
+/* Splits `line` at spaces and parses the words as command-line arguments. */
 static enum q_err parse(const char *line)
 {
     static char copy[512];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Grants on disk, over several runs of the arbiter, in a separate directory. */
+/* Tests the grant records on disk over several simulated runs of the arbiter, in a temporary directory. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,7 +49,7 @@ static void on_record(void *context, const struct grant_record *record)
     strncat(restored, (const char *)record->name.data, record->name.size);
 }
 
-/* Starts a run; returns whether all earlier grants are known. */
+/* Starts a simulated run of the arbiter. Returns whether all earlier grants are known. */
 static bool begin_life_that(bool records_grants)
 {
     struct q_failure why;
@@ -68,7 +68,7 @@ static bool begin_life(void)
     return begin_life_that(true);
 }
 
-/* As if everything had been known from the start. */
+/* Starts a simulated run and marks its records as complete. */
 static void begin_knowing_life(void)
 {
     begin_life();
@@ -85,7 +85,7 @@ static void end_life(void)
     pid_lock_release(&lock);
 }
 
-/* What a kill leaves: closed descriptors, unchanged files. */
+/* Ends the run as a kill would: descriptors are closed, and the files stay as they are. */
 static void crash(void)
 {
     close(state_dir.marker_fd);
@@ -125,7 +125,7 @@ TEST(directory_that_another_user_can_change_is_not_trusted)
 {
     begin_knowing_life();
     crash();
-    /* Only root can give a directory away. */
+    /* Only root can change a directory's owner. Other users make it group-writable instead. */
     assert_int_equal(geteuid() == 0 ? chown(state_path, 65534, 0) : chmod(state_path, 0770), 0);
     assert_false(begin_life());
     assert_int_equal(state_dir_status(&state_dir), STATE_DIR_OFF);
@@ -167,7 +167,10 @@ TEST(records_survive_both_a_crash_and_a_clean_stop)
     end_life();
 }
 
-/* vote_lease=upstream: ACKs leave unrecorded, so earlier records of strict arbiters are out of date. */
+/*
+ * With vote_lease=upstream, the arbiter sends ACKs without recording them, so the records of earlier runs
+ * become out of date.
+ */
 TEST(records_are_not_trusted_after_a_run_in_upstream_timing_mode)
 {
     for (int i = 0; i < 2; i++) {
@@ -229,7 +232,7 @@ TEST(records_are_not_trusted_if_another_arbiter_ran_in_between)
     fclose(file);
     assert_false(begin_life());
     end_life();
-    /* Also after a clean stop: it creates the lock file, and even removes it. */
+    /* Another arbiter is also detected after a clean shutdown, even if it has removed its lock file again. */
     begin_knowing_life();
     end_life();
     visit_lock_directory();
@@ -299,7 +302,8 @@ TEST(records_are_trusted_again_once_the_failed_write_is_repeated)
     assert_int_equal(persist(name_b), ARBITER_PERSIST_VOLATILE);
     assert_int_equal(rmdir(path), 0);
     assert_int_equal(persist(name_a), ARBITER_PERSIST_DONE);
-    assert_int_equal(state_dir_status(&state_dir), STATE_DIR_FAILING); /* b is still missing */
+    /* The record of cluster b is still missing. */
+    assert_int_equal(state_dir_status(&state_dir), STATE_DIR_FAILING);
     assert_int_equal(persist(name_b), ARBITER_PERSIST_DONE);
     assert_int_equal(state_dir_status(&state_dir), STATE_DIR_WORKING);
     crash();
@@ -340,7 +344,7 @@ TEST(second_instance_cannot_take_the_lock)
     pid_t child;
 
     begin_life();
-    /* A process never conflicts with its own record locks. */
+    /* The second attempt needs a child, because a process never conflicts with its own record locks. */
     child = fork();
     if (child == 0)
         _exit(pid_lock_take(&second, lock_path, &why) == Q_ERR_BUSY ? 0 : 1);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* When the grant records on disk are complete, and when they are not. */
+/* Tests the state marker, from which the arbiter decides whether the grant records on disk are complete. */
 #include <string.h>
 
 #include "qnetd/state/state_marker.h"
@@ -7,7 +7,7 @@
 
 #define BOOT "93b05ff5-167a-442c-9cf0-c203082ee37b"
 
-/* A crash a second ago: the lock file is unchanged. */
+/* Sets up the state that a recent crash leaves, in which the lock file is unchanged. */
 static void after_crash(struct state_marker *marker, struct pid_lock *lock)
 {
     static const struct pid_lock_trace trace = {true, 65024, 77, INT64_C(1795338740776484051), 1234};
@@ -16,7 +16,10 @@ static void after_crash(struct state_marker *marker, struct pid_lock *lock)
     *lock = (struct pid_lock){.fd = -1, .before = trace};
 }
 
-/* A clean stop a second ago: no lock file, its directory unchanged. */
+/*
+ * Sets up the state that a recent clean shutdown leaves: the lock file is gone, and its directory is
+ * unchanged since.
+ */
 static void after_stop(struct state_marker *marker, struct pid_lock *lock)
 {
     after_crash(marker, lock);
@@ -48,7 +51,7 @@ TEST(marker_survives_encoding_and_decoding)
     assert_int_equal(again.unknown_since_ms, 42);
     assert_true(pid_lock_trace_equal(&again.lock, &marker.lock));
     assert_true(pid_lock_trace_equal(&again.directory, &marker.directory));
-    /* It is overwritten in place: the length must not depend on the values. */
+    /* The marker is overwritten in place, so its length must not depend on the values. */
     marker = (struct state_marker){.boot_id = "x"};
     assert_int_equal(state_marker_encode(&marker, text), size);
 }
@@ -97,19 +100,19 @@ TEST(records_are_not_trusted_if_another_arbiter_ran_in_between)
     struct pid_lock lock;
 
     after_crash(&marker, &lock);
-    lock.before.pid = 99; /* it wrote its own id */
+    lock.before.pid = 99; /* another arbiter wrote its process ID */
     assert_non_null(doubt(&marker, &lock));
     after_crash(&marker, &lock);
-    lock.before.modified_ns++; /* by chance the same id */
+    lock.before.modified_ns++; /* another arbiter happened to have the same process ID */
     assert_non_null(doubt(&marker, &lock));
     after_crash(&marker, &lock);
-    lock.before.exists = false; /* it was removed */
+    lock.before.exists = false; /* the lock file was removed */
     assert_non_null(doubt(&marker, &lock));
     after_stop(&marker, &lock);
-    lock.before.exists = true; /* it left its lock file */
+    lock.before.exists = true; /* another arbiter left its lock file */
     assert_non_null(doubt(&marker, &lock));
     after_stop(&marker, &lock);
-    lock.directory_before.modified_ns++; /* it left nothing, but was there */
+    lock.directory_before.modified_ns++; /* another arbiter created and removed a lock file */
     assert_non_null(doubt(&marker, &lock));
     after_stop(&marker, &lock);
     lock.directory_before.inode++; /* the directory was recreated */

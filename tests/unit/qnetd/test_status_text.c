@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Status and list, byte for byte as the upstream arbiter prints them (docs/spec/tools.md section 5), and the
- * JSON. */
+/*
+ * Tests the output of the status and list commands. The text must match the upstream arbiter's byte for byte
+ * (docs/spec/tools.md section 5). The JSON form is tested too.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -123,7 +125,7 @@ TEST(list_shows_cluster_and_nodes_in_the_upstream_format)
 {
     two_nodes_with_votes();
     list(false, NULL);
-    /* Addresses are the driver's. */
+    /* The client address is made up by the test driver, so it is not compared. */
     assert_non_null(strstr(shown, "Cluster \"C\":\n"
                                   "    Algorithm:\t\tFifty-Fifty split\n"
                                   "    Tie-breaker:\tNode with lowest node ID\n"

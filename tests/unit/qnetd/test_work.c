@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's work does not explode with the number of clusters or nodes. This test has its own copy of the
- * logic, in which the compiler reports each basic block. Unlike a time, their count is the same in every run.
+ * Checks that the arbiter's work does not explode with the number of clusters or nodes. The test links its
+ * own copy of the logic, which is instrumented to count the basic blocks executed. Unlike elapsed time, that
+ * count is the same in every run.
  */
 #include <stdio.h>
 #include <string.h>
@@ -37,7 +38,7 @@ static void crowd_step(struct arbiter_event event)
     arbiter_step(d.arbiter, &event, &d.actions);
 }
 
-/* Serving a crowd takes about as much work as its arrival, not hundreds of times as much. */
+/* Admitting the waiting nodes may take at most 30 times the work of handling their connection and INIT. */
 TEST(admitting_many_waiting_nodes_takes_linear_work)
 {
     static struct wire_message preinit = {.type = WIRE_PREINIT, .present = WIRE_HAS(WIRE_TLV_CLUSTER_NAME)};
@@ -71,7 +72,7 @@ TEST(admitting_many_waiting_nodes_takes_linear_work)
     driver_fini(&d);
 }
 
-/* Returns the number of actions. */
+/* Passes an event to the `owner` state machine and returns the number of resulting actions. */
 static size_t step(struct owner *owner, struct owner_event event)
 {
     struct actions list;
@@ -122,7 +123,10 @@ static uint64_t work_of_view(const struct cluster *cluster, bool forced)
     return blocks - start;
 }
 
-/* If all these nodes time out together, the view is built for each while no other cluster is served. */
+/*
+ * Building a cluster's view must be cheap. If all its nodes time out together, the view is rebuilt once per
+ * node, and no other cluster is served meanwhile.
+ */
 TEST(resolving_many_overlapping_memberships_takes_bounded_work)
 {
     enum { COUNT = 128 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* quorate notify: when messages are retried, and in which order. Each message is named by a letter. */
+/* Tests when and in which order `quorate notify` retries its messages. Each message is named by a letter. */
 #include <string.h>
 
 #include "quorate/logic/notify/backlog.h"
@@ -30,7 +30,7 @@ static void add(char letter)
     note_given_up();
 }
 
-/* Begins at second 0, with the message A. */
+/* Starts a test at time 0, with message A in the backlog. */
 static int start(void **state)
 {
     (void)state;
@@ -43,7 +43,10 @@ static int start(void **state)
 
 FIXTURE(start, NULL);
 
-/* Gives all attempts up to a second this result. Returns their messages and seconds: "A0 A5 B5". */
+/*
+ * Runs until second `end_s` and ends every delivery attempt with `result`. Returns the message and the second
+ * of each attempt, as in "A0 A5 B5".
+ */
 static const char *run_until(uint64_t end_s, enum attempt result)
 {
     static char tried[4096];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The editor of corosync.conf behind `quorate join`, `leave` and `set`. */
+/* Tests the corosync.conf editor that `quorate join`, `leave` and `set` use. */
 #include <stdio.h>
 #include <string.h>
 
@@ -19,7 +19,7 @@
 static const struct conf_request join = {CONF_JOIN, .host = "arb", .port = ARBITER_PORT_DEFAULT};
 static const struct conf_request leave = {.action = CONF_LEAVE};
 
-/* The new text, or the reason for a refusal. */
+/* Applies `request` to `text`. Returns the edited text, or the reason why the edit was refused. */
 static const char *edited(const char *text, const struct conf_request *request, enum q_err expected)
 {
     static char result[4096];

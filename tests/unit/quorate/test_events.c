@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* quorate: lines of the event log become events with their causes, and the doctor reports the losses. */
+/*
+ * Tests how quorate turns lines of the event log into events with causes, and how the doctor reports past
+ * losses.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -25,7 +28,7 @@ static void log_line(int64_t later_ms, const char *words)
     events_read_line(&history, line);
 }
 
-/* This is n2, of two nodes that have quorum and the vote. */
+/* Starts a test on node n2 of a two-node cluster that has quorum and the arbiter's vote. */
 static int start(void **state)
 {
     (void)state;
@@ -105,7 +108,10 @@ TEST(cause_of_an_earlier_vote_loss_is_not_reused)
     expect("vote_lost", "n2 lost the arbiter's vote.", "");
 }
 
-/* Device and recorder log a forced vote in either order. It ends with a new ring, or with a real grant. */
+/*
+ * The device and the recorder may log a forced vote in either order. A forced vote ends with a new ring, or
+ * when the arbiter grants the vote.
+ */
 TEST(forced_vote_is_not_reported_as_granted_by_the_arbiter)
 {
     log_line(5000, "vote 0 vote=unreachable obstacle=network");
@@ -127,7 +133,8 @@ TEST(quorum_loss_during_a_recording_gap_is_reported_without_a_time)
     log_line(9000, "begin");
     log_line(0, "members 2");
     log_line(0, "quorum 0");
-    log_line(0, REFUSED); /* true now, but not known to be the cause */
+    /* The vote is refused now, but that need not be why quorum was lost. */
+    log_line(0, REFUSED);
     expect("quorum_lost", "n2 lost quorum at some time before this, while nothing was recording.", "");
     assert_int_equal(events_known_since_ms(&history), now_ms);
     history.is_recorded = false;
@@ -160,7 +167,7 @@ TEST(link_changes_and_certificate_expiry_produce_events)
     *link = (struct link_facts){.known = true, .up = true, .address = "10.0.0.1"};
     events_compare(&history, &facts, now_ms);
     expect_no_more();
-    link->down_count++; /* between two looks */
+    link->down_count++; /* the link failed and recovered between two polls */
     events_compare(&history, &facts, now_ms);
     expect("link_down", "Link 1 to n1 (10.0.0.1) is down.", "");
     expect("link_up", "Link 1 to n1 (10.0.0.1) is up again.", "");
@@ -256,7 +263,7 @@ TEST(doctor_does_not_count_a_clean_shutdown_as_quorum_loss)
     log_line(5000, "quorum 1");
     log_line(5000, "quorum 0");
     log_line(5000, "stopped");
-    log_line(200, "exited"); /* does not excuse what happened before */
+    log_line(200, "exited"); /* a clean shutdown does not cancel an earlier loss */
     assert_non_null(losses());
 }
 
@@ -274,14 +281,17 @@ TEST(events_of_earlier_boots_are_read_from_a_damaged_log)
     expect_no_more();
 }
 
-/* Reads an entry about the cluster alpha, which the arbiter has written at this second after NOW. */
+/*
+ * Adds an arbiter log entry about the cluster alpha, dated `second` seconds after NOW, to the arbiter's
+ * history.
+ */
 static void read_entry(uint64_t number, int64_t second, const char *cause)
 {
     events_read_entry(&arbiter_history, &facts.arbiter,
                       &(struct arbiter_entry){number, (NOW + second) * 1000, "alpha", cause});
 }
 
-/* Makes this host an arbiter too, which has started at NOW. */
+/* Starts a test as start() does, with an arbiter on the same host that has been running since NOW. */
 static int start_arbiter(void **state)
 {
     static struct served_node node = {.id = 2, .name = "a2"};

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* quorate: the exit status follows quorate(8); causes hide their effects. */
+/*
+ * Tests that quorate's exit status follows quorate(8), and that a finding hides the findings that it causes.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -21,7 +23,10 @@ static void set(enum conf_key key, const char *value)
 
 enum arbiter { NONE, TWO_NODE, VOTES, GONE };
 
-/* This is n1, and the first `online` nodes are its members. One network, no encryption, no fencing. */
+/*
+ * Sets up the facts as n1 sees them, with the first `online` nodes as members. The cluster has one network,
+ * no encryption and no fencing.
+ */
 static void cluster(uint32_t nodes, uint32_t online, enum arbiter arbiter)
 {
     struct core_facts *core = &facts.core;
@@ -83,7 +88,7 @@ static void assert_says(const char *text, const char *words, bool wanted)
         fail_msg("\"%s\" is %s in: %s", words, wanted ? "missing" : "wrong", text);
 }
 
-/* /health is 503 exactly if the status is 2. */
+/* The exit status also determines /health, which answers 503 if and only if the status is 2. */
 TEST(exit_status_for_each_cluster_state_matches_the_manual)
 {
     static const struct {
@@ -126,7 +131,7 @@ TEST(findings_caused_by_another_finding_are_suppressed)
     facts.core.counts_votes = false;
     assert_null(found("device"));
 
-    /* The path to a node that is leaving cannot be measured. */
+    /* The MTU of the path to a node that is leaving cannot be measured, so a tiny value is not reported. */
     cluster(3, 3, NONE);
     facts.core.interfaces[0] = (struct interface_facts){"eth0", 1500};
     facts.core.nodes[1].links[0].mtu = 522;

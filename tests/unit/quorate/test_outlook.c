@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * quorate's outlook, headline and sentences about the vote. Whether predictions come true is tested on real
- * daemons (tests/integration/scenarios/quorate/predictions.py); here are the words, and the rarer cases.
+ * Tests the wording and the rarer cases of quorate's outlook, headline and explanations of the vote. Whether
+ * the predictions come true is tested on real daemons, in tests/integration/scenarios/quorate/predictions.py.
  */
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +24,7 @@ static void set(enum conf_key key, const char *value)
     snprintf(facts.core.running.value[key], FACTS_TEXT_SIZE, "%s", value);
 }
 
-/* This is n1, and all nodes are members. */
+/* Sets up the facts as n1 sees them, in a cluster of `count` nodes that are all members. */
 static void without_device(uint32_t count)
 {
     struct core_facts *core = &facts.core;
@@ -43,7 +43,7 @@ static void without_device(uint32_t count)
     set(CONF_CLUSTER_NAME, "alpha");
 }
 
-/* Our device and our arbiter, with ffsplit. */
+/* Sets up a healthy cluster of `count` nodes that uses Quorate's device and arbiter with ffsplit. */
 static void with_device(uint32_t count)
 {
     without_device(count);
@@ -179,7 +179,10 @@ TEST(unpredictable_outcome_is_reported_as_unknown)
     facts.core.quorum = 2;
     assert_contains(if_fails(FAILURE_NODE, 1), "unknown. With allow_downscale");
 
-    /* Both nodes are in the last seconds of their lease, or only this one is. */
+    /*
+     * This node is disconnected and votes only until its lease ends. It cannot tell whether the same is true
+     * of the other node.
+     */
     with_device(2);
     facts.device.connected = false;
     outlook_can_stop(&facts, &facts.core.nodes[0], &advice);
@@ -201,7 +204,10 @@ TEST(unpredictable_outcome_is_reported_as_unknown)
 
 /* ---- why this node has the vote, or not ---- */
 
-/* What our device says when the arbiter has decided between these two nodes. */
+/*
+ * Runs the arbiter's algorithm on a split between nodes 1 and 2, and returns the cause that the loser's
+ * device would report. `passes` is the node whose heuristics pass, or 0.
+ */
 static const char *refusal(struct view view, uint32_t passes)
 {
     static char why[FACTS_WHY_SIZE];

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* quorate: the helpers for text, and the status of upstream's device. tests/cases has the findings. */
+/*
+ * Tests quorate's text helpers and its parser for the status of upstream's device. The doctor's findings are
+ * tested in tests/cases.
+ */
 #include <string.h>
 
 #include "quorate/logic/words/words.h"

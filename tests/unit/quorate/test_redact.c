@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What quorate report keeps of corosync.conf. */
+/* Tests which parts of corosync.conf `quorate report` keeps and which it redacts. */
 #include <string.h>
 
 #include "common/base/array.h"
@@ -8,7 +8,7 @@
 
 #define LONG "SesameSesameSesameSesameSesameSesameSesameSesameSesameSesameSesame"
 
-/* Valid until the next call. */
+/* Returns the redacted form of `text`, which is valid until the next call. */
 static const char *redacted(const char *text)
 {
     static struct q_buf out;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Runs the rollout of `quorate join` on three simulated nodes, in random order and with delayed reports. Any
- * action may fail, and any run may be killed, also while it undoes. Devices with the old and the new
+ * action may fail, and any run may be killed, even during its rollback. Devices with the old and the new
  * configuration must never run together, and repeating the command must finish the change.
  */
 #include <stdlib.h>
@@ -19,14 +19,15 @@ enum version { OFF, OLD, NEW };
 
 static struct node {
     enum version file, loaded, device;
-    bool is_unfinished; /* the record on disk */
+    /* Whether the node's disk has a record of an unfinished change. */
+    bool is_unfinished;
     bool runs;
     enum version file_before, device_before;
     size_t heard, sent; /* positions in `events` */
     struct rollout rollout;
 } nodes[NODES];
 
-/* The CPG group: everybody sees these in the same order. */
+/* The events of the simulated CPG group, which all nodes see in the same order. */
 static struct event {
     enum { JOINED, LEFT, REPORT } kind;
     uint32_t id;
@@ -135,7 +136,10 @@ static void take_turn(struct node *node, bool fails)
         tell(node, REPORT);
 }
 
-/* A node may reboot at any time, and then uses its file. So a device must agree with every file. */
+/*
+ * Checks that every running device has the same configuration version as each node's file and loaded
+ * configuration. The files count because a node may reboot at any time.
+ */
 static void check_safety(void)
 {
     for (int i = 0; i < NODES; i++)
@@ -146,7 +150,10 @@ static void check_safety(void)
                          i + 1, k + 1);
 }
 
-/* Starts the command wherever it does not run. With `is_eager`, a killed command is repeated at once. */
+/*
+ * Starts the command on every node where it is not running, then lets random nodes take turns, with up to
+ * `kills` kills and `failures` failed actions. With `is_eager`, a killed command is restarted at once.
+ */
 static void run(int kills, int failures, bool is_eager)
 {
     for (int i = 0; i < NODES; i++)
@@ -201,7 +208,10 @@ TEST(after_one_failure_all_nodes_have_the_old_config_or_all_the_new)
     assert_true(undone > SEEDS / 2);
 }
 
-/* A run reports its failure a moment before it reports that it undoes. */
+/*
+ * A node reports its failure a moment before it reports its rollback, so the failure alone must stop its
+ * peers.
+ */
 TEST(rollout_does_not_proceed_after_a_peer_reports_failure)
 {
     static struct rollout rollout = {.own_id = 1, .own.needs_all = true, .is_delivered = true};

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The SBD timeouts in corosync-qnetd(8) and in the how-to are those of the rule that the doctor applies. */
+/*
+ * Checks that the SBD timeouts in corosync-qnetd(8) and in the how-to follow the rule that the doctor
+ * applies.
+ */
 #include <stdio.h>
 
 #include "quorate/logic/doctor/checks.h"
@@ -57,7 +60,7 @@ TEST(sbd_table_in_the_how_to_matches_the_manual_page)
     assert_memory_equal(how_to.rows, manual.rows, manual.count * sizeof(struct row));
 }
 
-/* crmsh 5.1 wants a watchdog of 15 s or more, and sets the wait to exactly twice that. */
+/* crmsh 5.1 requires a watchdog timeout of at least 15 s, and sets the fencing wait to exactly twice that. */
 TEST(documented_sbd_timeouts_for_crmsh_meet_its_constraints)
 {
     FILE *file = fopen(SOURCE_DIR "/docs/howto/sbd.md", "re");

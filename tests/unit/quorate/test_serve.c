@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The pure parts of `quorate serve`: snapshots in a pipe, and what is served. */
+/*
+ * Tests the parts of `quorate serve` that do no I/O: the encoding of snapshots and the routing of HTTP
+ * requests.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -24,7 +27,7 @@ TEST(snapshot_is_decoded_only_when_completely_received)
     for (size_t size = 0; size < pipe.size; size++)
         assert_int_equal(snapshot_read(q_buf_bytes(&pipe), size, &got, &length), Q_ERR_AGAIN);
     length = 0;
-    snapshot_write(&sent, &pipe); /* the next one */
+    snapshot_write(&sent, &pipe); /* a second snapshot, which must stay unread */
     assert_int_equal(snapshot_read(q_buf_bytes(&pipe), pipe.size, &got, &length), Q_OK);
     assert_int_equal(length, pipe.size / 2);
     assert_true(got.version == sent.version && got.problem);

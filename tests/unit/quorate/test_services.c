@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* From the probe's answer to what quorate says about services, watchdogs and Proxmox VE. */
+/* Tests what quorate says about services, watchdogs and Proxmox VE, given an answer from the probe. */
 #include <stdio.h>
 #include <string.h>
 
@@ -18,7 +18,10 @@
 
 static struct facts facts;
 
-/* This is n1 of three nodes. The answer has ' in place of ". */
+/*
+ * Sets up the facts of n1 in a three-node cluster, with `answer` as the probe's JSON. For readability,
+ * `answer` uses single quotes in place of double quotes.
+ */
 static void given(const char *answer)
 {
     char json[1024] = "";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* quorate notify: what URLs mean, and that their secrets stay secret. */
+/* Tests how `quorate notify` interprets URLs, and that it never reveals the secrets in them. */
 #include "common/base/array.h"
 #include "quorate/logic/notify/target.h"
 #include "tests/unit/support/unit.h"
