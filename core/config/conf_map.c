@@ -377,7 +377,7 @@ static void read_key(struct map_reading *r)
 
 /* ---- sections ---- */
 
-/* Whether the section can be used; if not, reports why. */
+/* Returns whether the section can be used; if not, reports why. */
 static bool check_section(struct map_reading *r, enum conf_section outer, const char *name)
 {
 

@@ -38,7 +38,7 @@ bool conf_section_may_nest(enum conf_section section);
 
 /* Returns the key's integer type, or CMAP_TEXT if the key is not a number. */
 enum cmap_type conf_value_type(enum conf_section section, const char *key);
-/* Whether a key of totem.interface is kept per link. */
+/* Returns whether a key of totem.interface is kept per link. */
 bool conf_interface_key_is_known(const char *key);
 
 /* Parses a decimal number with an optional sign. Fails if it is out of the type's range. */

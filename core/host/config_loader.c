@@ -83,7 +83,10 @@ static void begin(struct config_loaded *loaded)
     conf_report_init(&loaded->report);
 }
 
-/* One attempt; live: NULL at start. Q_ERR_AGAIN: facts are missing. */
+/*
+ * Makes one attempt to load the configuration. `live` is NULL at startup. Returns Q_ERR_AGAIN if facts about
+ * the host must be looked up first.
+ */
 static enum q_err load_once(struct config_loaded *loaded, const char *path, const struct cmap_store *live,
                             struct conf_facts *facts)
 {

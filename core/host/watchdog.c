@@ -21,7 +21,7 @@ static int status;
  */
 static atomic_uint seconds, seconds_max;
 
-/* Only clients and their listeners have stream sockets. */
+/* Shuts down every stream socket of the process. Only clients and their listeners use such sockets. */
 void watchdog_disconnect_clients(void)
 {
     DIR *descriptors = opendir("/proc/self/fd");

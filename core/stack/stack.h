@@ -112,7 +112,7 @@ void stack_free(struct stack *stack);
 /* Applies one event; appends what must be done. */
 void stack_step(struct stack *stack, const struct stack_event *event, struct stack_actions *out);
 
-/* When STACK_EV_TIME is due; coming early or late is harmless. */
+/* Returns when the next STACK_EV_TIME is due. Delivering that event early or late is harmless. */
 uint64_t stack_deadline_ms(const struct stack *stack);
 
 /* Asserts the invariants (tests, simulator, fuzzers). */

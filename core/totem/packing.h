@@ -23,7 +23,7 @@ struct packing {
 void packing_init(struct packing *packing, uint32_t netmtu);
 void packing_fini(struct packing *packing);
 
-/* Whether a message of this size fits into the queue, after what is already in the frame. */
+/* Returns whether a message of this size fits into the queue, after what is already in the frame. */
 bool packing_has_room(const struct packing *packing, const struct datagram_queue *queue, size_t size);
 
 /* Appends the message made up of these parts; full frames go to the queue. */

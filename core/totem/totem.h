@@ -161,7 +161,7 @@ void totem_free(struct totem *totem);
 /* Applies one event, and appends what must be done to `out`. Only TOTEM_EV_MESSAGE can fail. */
 enum q_err totem_step(struct totem *totem, const struct totem_event *event, struct totem_actions *out);
 
-/* When TOTEM_EV_TIME is due; coming early or late is harmless. */
+/* Returns when the next TOTEM_EV_TIME is due. Delivering that event early or late is harmless. */
 uint64_t totem_deadline_ms(const struct totem *totem);
 
 /* Is there room for a message of this size? */

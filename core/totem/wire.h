@@ -230,7 +230,7 @@ const char *totem_wire_error_text(enum totem_wire_error error);
  */
 enum totem_wire_error totem_decode(const uint8_t *bytes, size_t size, struct totem_message *message);
 
-/* How many bytes totem_encode writes. */
+/* Returns how many bytes totem_encode writes. */
 size_t totem_encoded_size(const struct totem_message *message);
 
 /* Writes the message in the byte order that its header names; `out` has totem_encoded_size bytes. Counts are

@@ -67,7 +67,7 @@ const struct link_status_table *transport_links(struct transport *transport);
 void transport_statistics(struct transport *transport, struct cmap_store *statistics);
 void transport_clear_statistics(struct transport *transport);
 
-/* Whether a key, cipher or hash has been loaded and is not used for sending yet. */
+/* Returns whether a key, cipher or hash has been loaded and is not used for sending yet. */
 bool transport_has_new_key(const struct transport *transport);
 
 /*

@@ -43,7 +43,7 @@ static inline uint32_t prng_between(struct prng *prng, uint32_t low, uint32_t hi
     return low + prng_below(prng, high - low + 1);
 }
 
-/* True in `permille` of 1000 cases. */
+/* Returns true in `permille` of 1000 cases. */
 static inline bool prng_chance(struct prng *prng, uint32_t permille)
 {
     return prng_below(prng, 1000) < permille;

@@ -90,13 +90,13 @@ void cfg_answer_short(struct outbox *out, enum cfg_request_type type, uint64_t c
 /* Appends a message to all nodes, zeroed except for its header. */
 uint8_t *cfg_multicast(struct outbox *out, enum cfg_message message, size_t size);
 
-/* cfg.c */
+/* The following functions are defined in cfg.c. */
 void cfg_order_reload(struct cfg *cfg, uint64_t conn, struct outbox *out);
 
 /* Tells a node to exit. `reason` need not be terminated; at most 255 bytes of it are read. */
 void cfg_send_kill(struct outbox *out, uint32_t node_id, const char *reason, size_t length);
 
-/* requests.c */
+/* The following functions are defined in requests.c. */
 void cfg_request(struct cfg *cfg, const struct service_event *event, struct outbox *out);
 
 /* status.c: each of these functions answers a request from `conn`. */
@@ -104,10 +104,10 @@ void cfg_tell_rings(const struct cfg *cfg, uint64_t conn, struct outbox *out);
 void cfg_tell_addresses(const struct cfg *cfg, uint64_t conn, uint32_t node_id, struct outbox *out);
 void cfg_tell_node(const struct cfg *cfg, uint64_t conn, uint32_t node_id, uint32_t version,
                    struct outbox *out);
-/* Whether the node is a member of the ring. */
+/* Returns whether the node is a member of the ring. */
 bool cfg_has_joined(const struct cfg *cfg, uint32_t node_id);
 
-/* shutdown.c */
+/* The following functions are defined in shutdown.c. */
 void cfg_track(struct cfg *cfg, uint64_t conn, struct outbox *out);
 void cfg_untrack(struct cfg *cfg, uint64_t conn, struct outbox *out);
 void cfg_try_shutdown(struct cfg *cfg, uint64_t conn, uint32_t flags, uint64_t now_ms, struct outbox *out);

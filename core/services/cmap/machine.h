@@ -52,7 +52,7 @@ void cmap_service_changed_by_client(struct cmap_service *service, struct outbox 
 
 struct cmap_connection *cmap_service_connection(const struct cmap_service *service, uint64_t conn);
 
-/* requests.c */
+/* The following functions are defined in requests.c. */
 void cmap_request(struct cmap_service *service, const struct service_event *event, struct outbox *out);
 
 /* Like cmap_tracker_add(), for statistics. The first tracker starts the sampling. */

@@ -129,7 +129,10 @@ void votequorum_resume(struct votequorum *vq);
  * the vote that this node's device has cast for it.
  */
 bool votequorum_ring_has_votes(const struct votequorum *vq);
-/* Whether these members would be quorate as a partition of their own, with or without the device's vote. */
+/*
+ * Returns whether these members would be quorate as a partition of their own, with or without the device's
+ * vote.
+ */
 bool votequorum_partition_has_quorum(struct votequorum *vq, const struct node_set *partition,
                                      bool with_device);
 /*

@@ -179,7 +179,7 @@ static bool tune_link(struct round *round, uint32_t node_id, size_t link, struct
     return true;
 }
 
-/* How many of the wanted links `host` has. */
+/* Returns how many of the wanted links `host` has. */
 static size_t count_links(const struct knet_host *host, const struct knet_host *wanted)
 {
     size_t count = 0;

@@ -10,7 +10,7 @@
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/vote.h"
 
-/* Whether the condition's own text asks for an edit of corosync.conf. */
+/* Returns whether the condition's own text asks for an edit of corosync.conf. */
 static bool asks_for_edit(enum condition_code code)
 {
     return code == CONDITION_CONFIG_ADVICE || code == CONDITION_CONFIG_IGNORED ||

@@ -421,7 +421,7 @@ static bool is_explained(const struct check *check, const struct subject *subjec
     return false;
 }
 
-/* Whether "healthy" is ruled out already, or the administrator has accepted a lack of votes. */
+/* Returns whether "healthy" is ruled out already, or the administrator has accepted a lack of votes. */
 static bool has_weakness(const struct findings *findings)
 {
     const struct finding *even = findings_of_check(findings, CHECK_EVEN_WITHOUT_DEVICE, NULL);

@@ -55,7 +55,7 @@ static enum q_err check_service(const struct facts *facts, const char *subject, 
                   subject);
 }
 
-/* Whether the whole cluster, less these votes, would lose quorum with one more node. */
+/* Returns whether the whole cluster, less these votes, would lose quorum with one more node. */
 static bool leaves_no_reserve(const struct core_facts *core, uint32_t lost)
 {
     return core->counts_votes && core->quorum > 1 && facts_all_votes(core) <= core->quorum + lost;

@@ -112,7 +112,10 @@ void outlook_find(const struct facts *facts, struct failure failure, struct outl
     }
 }
 
-/* Whether the members that the failure leaves running are all in `quorate`, and there is at least one. */
+/*
+ * Returns whether the members that the failure leaves running are all in `quorate`, and there is at least
+ * one.
+ */
 static bool spares_all(const struct core_facts *core, struct failure failure, const bool *quorate)
 {
     uint32_t spared = 0;
@@ -263,7 +266,7 @@ static void add_condition(const struct facts *facts, struct failure failure, cha
         words_add(text, size, "If %s fails, ", failure.node != NULL ? failure.node->name : "the arbiter");
 }
 
-/* Whether every member is sure to lose quorum, so that only a missing node could have it. */
+/* Returns whether every member is sure to lose quorum, so that only a missing node could have it. */
 static bool members_lose(const struct core_facts *core, const struct outlook *outlook)
 {
     for (uint32_t i = 0; i < core->node_count; i++) {

@@ -169,7 +169,7 @@ void campaign_guard(const struct world *world, uint64_t seed)
 
 /* ---- timelines ----------------------------------------------------------------------------------------- */
 
-/* Whether a line is about another cluster: "c2 n3 ..." or "[c2 n3] ..." after the time. */
+/* Returns whether a line is about another cluster: "c2 n3 ..." or "[c2 n3] ..." after the time. */
 static bool is_about_other(const char *line, int cluster)
 {
     char own[16];

@@ -243,7 +243,7 @@ static void check_order(const struct node *winner)
     }
 }
 
-/* Whether all reports agree on the node list, and show the node's half and its one rival. */
+/* Returns whether all reports agree on the node list, and show the node's half and its one rival. */
 static bool is_plain_split(const struct node *node)
 {
     const struct ledger *own = &node->ledger;

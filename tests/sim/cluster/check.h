@@ -50,7 +50,7 @@ void check_on_proof(const struct conn *conn, bool was_evicted);
 /* Checks RECORD against the cluster's record in the shared store. */
 void check_on_record(const struct sim_cluster *cluster);
 
-/* Whether the arbiter must still expect this node's vote to be in force. */
+/* Returns whether the arbiter must still expect this node's vote to be in force. */
 bool ledger_in_force(const struct node *node);
 
 /*

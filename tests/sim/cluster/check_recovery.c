@@ -146,7 +146,9 @@ static const struct side *break_tie(const struct sim_cluster *cluster, const str
     return lowest;
 }
 
-/* Whether history distinguishes sides that tie so far: which was active, weighed more, or ran last. */
+/*
+ * Returns whether history distinguishes sides that tie so far: which was active, weighed more, or ran last.
+ */
 static bool history_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
 {
     bool has_agreement = cluster->nodes[__builtin_ctz(sides[0].reach)].disk.stored.agreement.id != 0;

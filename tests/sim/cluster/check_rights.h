@@ -17,7 +17,7 @@
 void rights_on_report(const struct conn *conn); /* after the ledger has taken over the node list */
 void rights_on_sent(const struct conn *conn, const struct wire_message *message);
 void rights_on_received(const struct conn *conn, const struct wire_message *message);
-/* Whether the arbiter must still expect this node to hold an extended lease. */
+/* Returns whether the arbiter must still expect this node to hold an extended lease. */
 bool rights_extended_in_force(const struct node *node);
 
 /* These four follow what our agent knows: its messages, its status, its ring and its configuration. */
@@ -25,7 +25,7 @@ void rights_on_message(struct node *node, const struct wire_message *message, ui
 void rights_on_status(struct node *node, const struct agent_status *status);
 void rights_on_ring(struct node *node, node_mask members);
 void rights_on_config(struct node *node);
-/* Whether the messages that the agent has received allow a YES without an ACK for the ring. */
+/* Returns whether the messages that the agent has received allow a YES without an ACK for the ring. */
 bool rights_may_vote(const struct node *node);
 
 /* Checks RIGHTS, PROMISE and KEEP. Call it after every event. */

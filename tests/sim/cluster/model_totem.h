@@ -19,7 +19,7 @@ void model_totem_stop(struct node *node);
 void model_totem_resumed(struct node *node, uint64_t since_ms);
 /* Forms a new ring with all present nodes, without any fault. */
 void model_totem_burst(struct node *node);
-/* Whether what the node sends to its ring is delivered at once. */
+/* Returns whether what the node sends to its ring is delivered at once. */
 bool model_totem_delivers(const struct node *node);
 /* Completes the synchronisation of the node's ring, if no member waits for its device any more. */
 void model_totem_check_barrier(struct node *node);

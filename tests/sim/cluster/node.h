@@ -15,7 +15,7 @@ void node_start(struct node *node);
 /* Powers the node off, without telling any peer. */
 void node_crash(struct node *node);
 void node_pause(struct node *node, uint32_t duration_ms);
-/* Only the core hangs, its device keeps running. SIM_NEVER: for good. */
+/* Makes the node's core hang while its device keeps running. With SIM_NEVER, the core never recovers. */
 void node_core_hang(struct node *node, uint64_t duration_ms);
 /* Kills a real core, but not its machine. It restarts after `away_ms`, but no sooner than a token timeout. */
 void node_core_kill(struct node *node, uint32_t away_ms);
@@ -30,7 +30,7 @@ void node_device_pause(struct node *node, uint32_t duration_ms); /* SIGSTOP ... 
 void node_set_config(struct node *node, node_mask config);
 void node_set_heuristics(struct node *node, enum wire_heuristics result);
 
-/* Whether events for this node must wait; if so, until when. */
+/* Returns whether events for this node must wait; if so, until when. */
 bool node_frozen(const struct node *node, uint64_t *until_ms);
 bool node_device_frozen(const struct node *node, uint64_t *until_ms);
 

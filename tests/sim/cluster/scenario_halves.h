@@ -9,7 +9,7 @@
 #include "tests/sim/cluster/world.h"
 
 void scenario_halves_prepare(struct sim_cluster *cluster);
-/* Whether the cluster can have extended leases, and all its nodes run our agent. */
+/* Returns whether the cluster can have extended leases, and all its nodes run our agent. */
 bool scenario_has_halves(const struct sim_cluster *cluster);
 void scenario_halves_fault(struct sim_cluster *cluster, struct node *node);
 /* May inject a fault right now. Called at the steps of an agreement, an extended lease or an election. */

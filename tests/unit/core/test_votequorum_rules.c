@@ -5,11 +5,11 @@
  * own quorum device and of a peer's, and every history that matters. The expected results are stated again
  * here, as properties instead of formulas:
  *
- *  R1  Our expected votes never fall unasked. They are at least the votes of all voters and of the
+ *  R1  The rules never lower our own expected votes. They are at least the votes of all voters and of the
  *      device together.
  *  R2  The quorum is the smallest number that no two sides can both reach: twice the quorum is more than the
  *      highest expected votes of any voter, and more than the votes present. It is never lower than before,
- *      unless asked. Asked to count by nodes, it uses the number of voters and the device as
+ *      except with allow_decrease. With by_current_nodes, it uses the number of voters and the device as
  *      the highest expected votes, and with allow_downscale it is not below the barrier (if it may fall at
  *      all).
  *  R3  two_node: with one or two voters (a device that votes for us is one) the quorum is 1.
@@ -19,9 +19,9 @@
  *      quorum have left since the membership was last quorate by votes (if never: since the previous ring),
  *      and the winner of the tie is here: the lowest or highest node of that membership; or the first of the
  *      list that is here or was in it.
- *  R7  Quorate because master wins: our device said so last, and so does that of a voter that casts its vote.
- *  R8  Otherwise not quorate; a node that is not quorate and must wait for all waits (again); one that is
- *  does not.
+ *  R7  Quorate by master_wins: our device has allowed it, and so has a device that votes for some voter.
+ *  R8  Otherwise the node is not quorate. With wait_for_all, a node that is not quorate starts to wait
+ *      again, and a quorate node stops waiting.
  */
 #include <stdio.h>
 #include <string.h>
