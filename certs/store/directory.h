@@ -42,11 +42,10 @@ struct certs_directory {
     gid_t gid;
 };
 
+/* clang-format off */
 /* Initialises a struct certs_directory so that certs_directory_close() is safe to call. */
-#define CERTS_DIRECTORY_CLOSED                                                                               \
-    {                                                                                                        \
-        .fd = -1, .stage = -1, .lock = -1                                                                    \
-    }
+#define CERTS_DIRECTORY_CLOSED {.fd = -1, .stage = -1, .lock = -1}
+/* clang-format on */
 
 enum certs_access {
     /* Read only, without a lock. Opening fails with Q_ERR_NOT_FOUND if the directory is missing. */

@@ -3,18 +3,12 @@
 
 #include "common/base/array.h"
 
-#define EXACT(bytes)                                                                                         \
-    {                                                                                                        \
-        .length = WIRE_LENGTH_EXACT, .size = (bytes)                                                         \
-    }
+/* clang-format off */
+#define EXACT(bytes) {.length = WIRE_LENGTH_EXACT, .size = (bytes)}
 #define BYTE(low, high)                                                                                      \
-    {                                                                                                        \
-        .length = WIRE_LENGTH_EXACT, .size = 1, .ranged = true, .byte_min = (low), .byte_max = (high)        \
-    }
-#define PAIRS                                                                                                \
-    {                                                                                                        \
-        .length = WIRE_LENGTH_PAIRS                                                                          \
-    }
+    {.length = WIRE_LENGTH_EXACT, .size = 1, .ranged = true, .byte_min = (low), .byte_max = (high)}
+#define PAIRS {.length = WIRE_LENGTH_PAIRS}
+/* clang-format on */
 
 const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT] = {
     [WIRE_TLV_MSG_SEQ_NUMBER] = EXACT(4),

@@ -191,10 +191,9 @@ enum q_err totem_config_update(struct totem_settings *settings, const struct cma
 
 /* ---- what is in effect ---- */
 
-#define MEMBER(name, member)                                                                                 \
-    {                                                                                                        \
-        name, offsetof(struct totem_settings, member)                                                        \
-    }
+/* clang-format off */
+#define MEMBER(name, member) {name, offsetof(struct totem_settings, member)}
+/* clang-format on */
 
 struct setting {
     const char *name; /* the key's name after "runtime.config.totem." */

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Writes page.html as C, with a policy that lets browsers run the script that is in it, and no other.
 
-    embed.py page.html >page.c"""
+Usage: embed.py page.html >page.c"""
 import base64
 import hashlib
 import re

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Compares what quorate says with the files *.cases (README.md). As a program, it writes the present output into them."""
+"""Compares what quorate says with the files *.cases (README.md).
+
+As a program, it writes the present output into them."""
 
 import difflib
 import json

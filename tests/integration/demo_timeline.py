@@ -223,12 +223,11 @@ class Demo:
         end = now_ns()
         self.narrator.tell()
         lost_ms = max(0.0, (end - start) / 1e6 - quorate_ms(self.cluster.nodes[1].watch.update(), start, end))
-        self.screen.line(
-            f"Node 1 was without quorum for {lost_ms:.0f} ms."
-            if 1 in self.cluster.quorate()
-            else "Node 1 lost quorum to node 2, which was the first to return.",
-            "good" if lost_ms < 1 else "bad",
-        )
+        if 1 in self.cluster.quorate():
+            outcome = f"Node 1 was without quorum for {lost_ms:.0f} ms."
+        else:
+            outcome = "Node 1 lost quorum to node 2, which was the first to return."
+        self.screen.line(outcome, "good" if lost_ms < 1 else "bad")
 
     def link_repaired(self):
         self.narrator.chapter("The link is repaired.")

@@ -15,11 +15,10 @@ struct counter {
     size_t offset;
 };
 
+/* clang-format off */
 /* All counters of the handle are uint64_t. */
-#define OF_HANDLE(field)                                                                                     \
-    {                                                                                                        \
-#field, CMAP_U64, offsetof(struct knet_handle_stats, field)                                          \
-    }
+#define OF_HANDLE(field) {#field, CMAP_U64, offsetof(struct knet_handle_stats, field)}
+/* clang-format on */
 
 static const struct counter handle_counters[] = {
     OF_HANDLE(rx_compress_time_ave),   OF_HANDLE(rx_compress_time_max),
@@ -35,18 +34,11 @@ static const struct counter handle_counters[] = {
     OF_HANDLE(tx_crypt_time_min),      OF_HANDLE(tx_uncompressed_packets),
 };
 
-#define OF_LINK8(field)                                                                                      \
-    {                                                                                                        \
-#field, CMAP_U8, offsetof(struct knet_link_status, field)                                            \
-    }
-#define OF_LINK32(field)                                                                                     \
-    {                                                                                                        \
-#field, CMAP_U32, offsetof(struct knet_link_status, stats.field)                                     \
-    }
-#define OF_LINK64(field)                                                                                     \
-    {                                                                                                        \
-#field, CMAP_U64, offsetof(struct knet_link_status, stats.field)                                     \
-    }
+/* clang-format off */
+#define OF_LINK8(field) {#field, CMAP_U8, offsetof(struct knet_link_status, field)}
+#define OF_LINK32(field) {#field, CMAP_U32, offsetof(struct knet_link_status, stats.field)}
+#define OF_LINK64(field) {#field, CMAP_U64, offsetof(struct knet_link_status, stats.field)}
+/* clang-format on */
 
 static const struct counter link_counters[] = {
     OF_LINK8(connected),

@@ -227,8 +227,8 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
 
 /* ---- warnings ---- */
 
-static void __attribute__((format(printf, 3, 4)))
-warn(struct plan *plan, struct q_buf *out, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void warn(struct plan *plan, struct q_buf *out,
+                                                       const char *format, ...)
 {
     char text[OUTLOOK_TEXT_SIZE];
     va_list arguments;

@@ -2,8 +2,8 @@
 """What a careless administrator may do. The list follows what the daemons read, not what the doctor checks, and some
 changes are harmless. README.md says which are left out, and why.
 
-A script runs in /etc/corosync. $SELF and $PEER are the names of this node and the other, and $LAB has each machine's disk.
-Files in /etc are put back afterwards, so `undo` is only for the rest.
+A script runs in /etc/corosync. $SELF and $PEER are the names of this node and the other, and $LAB has each machine's
+disk. Files in /etc are put back afterwards, so `undo` is only for the rest.
 """
 
 import dataclasses

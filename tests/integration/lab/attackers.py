@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Attacks on enrolment: guessing, replay, and a man in the middle. Each attacker has its own address in the sandbox.
 
+Usage:
     attach(lab, 240)                                an address for them
     say(arbiter, data)                              sends these bytes under TLS, without a code; returns the answer
     guess(arbiter, id, code)                        a handshake with that code; returns OpenSSL's verdict

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Chromium on a host of the lab, driven over a pipe by the DevTools protocol.
 
+Usage:
     with Browser(host, "http://127.0.0.1:5480/") as browser:
         browser.wait("the title", "document.title === 'x'")
         browser.type("/beta")                     as if by keyboard

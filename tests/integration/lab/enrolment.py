@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Enrols nodes as an administrator would, and checks that bad attempts are refused.
 
+Usage:
     enrolment = Enrolment(lab)                a running arbiter with certificates, and nodes without any
     code = enrolment.invite()[0]              quorate invite
     enrolment.join(host, code)                quorate enrol on that host

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """TLS key updates and renegotiation, which Python's ssl module lacks, by calling libssl directly.
 
+Usage:
     peer = Peer(probe.socket, certificate_path)    TLS 1.3, or 1.2 with `renegotiates=True`; handshake done
     peer.update_keys()                              False once the other side has had enough
     peer.hold_back()                                from now on nothing is sent; `held_back()` has it all

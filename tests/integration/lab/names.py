@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Makes a host resolve names through a name server that the test controls, instead of /etc/hosts.
 
+Usage:
     names = Names(node.host, "10.2.0.254")     every name has this address from here on
     names.say("silent")                        or "unknown", or another address
-        names.asked("silent")                      how often it was asked since then
+    names.asked("silent")                      how often it was asked since then
 """
 
 from __future__ import annotations

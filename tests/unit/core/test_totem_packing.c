@@ -176,7 +176,7 @@ TEST(mixed_messages_of_all_sizes_are_reassembled_intact)
     struct datagram *datagram;
     size_t count = 0;
 
-    for (size_t size = 1; size<3000; size += size> 1380 && size < 1420 ? 1 : 17) {
+    for (size_t size = 1; size < 3000; size += (size > 1380 && size < 1420) ? 1 : 17) {
         add(size);
         count++;
         if (count % 5 == 0)

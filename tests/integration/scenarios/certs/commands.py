@@ -73,12 +73,10 @@ def test_certs_command_lines(lab):
         ("device", ["-r", "-n", "a"], "-i"),
     )
     for tool, words, named in calls:
-        ours, upstream = (
-            hands.qnetd(flavour, *words, status=None)
-            if tool == "qnetd"
-            else hands.device(node, flavour, *words, status=None)
-            for flavour in ("ours", "upstream")
-        )
+        if tool == "qnetd":
+            ours, upstream = (hands.qnetd(flavour, *words, status=None) for flavour in ("ours", "upstream"))
+        else:
+            ours, upstream = (hands.device(node, flavour, *words, status=None) for flavour in ("ours", "upstream"))
         assert ours.status == upstream.status, f"{tool} {words}: status"
         assert upstream.err and f" {named}" in ours.err, f"{tool} {words}: {named!r} in {ours.err!r}"
     for result in (
