@@ -70,7 +70,7 @@ sudo make demo          a real cluster loses its link, a node and its arbiter
 make demo               without root or namespaces, the arbiter alone
 make format             format the C and Python files
 make cases              write what quorate says now into tests/cases
-make quick              lint, unit tests, cases, traces and fuzz corpora (a minute)
+make quick              formatting, lint, unit tests, cases, traces, fuzz corpora (a minute)
 sudo make check         also the simulator and real clusters (under four minutes)
 sudo make check-all     all scenarios, and the sanitizers (an hour)
 sudo make soak NAME=... one of the long tests; without NAME, list them
@@ -154,7 +154,7 @@ build-coverage/Makefile: configure
 	@mkdir -p build-coverage && cd build-coverage && \
 	    ../configure -q CC=gcc $(CONFIGURE_FLAGS) --enable-coverage --disable-werror
 
-# The tree is formatted with Debian 12's clang-format 14 and black 23. Later versions differ in details.
+# tests/lint/test_format.py names the versions of the formatters that agree on this tree.
 format:
 	@git ls-files '*.c' '*.h' | xargs clang-format -i
 	@git ls-files '*.py' | xargs black --quiet
@@ -181,11 +181,12 @@ cases: build/Makefile
 
 # Only here and in CI is a warning an error. So objects that another target has compiled since the last run are compiled again.
 quick:
+	@.ci/packages build test format || (($$? == 3)) # without dpkg, the user has to install them
 	@[[ ! -d build ]] || find build -path build/static -prune -o -name '*.o' \
 	    $(if $(wildcard build/werror.stamp),-newer build/werror.stamp) -exec rm {} +
 	+@$(MAKE) --no-print-directory test-build WERROR=-Werror
 	@touch build/werror.stamp
-	@$(PYTEST) -n $$(($(JOBS) + 1)) $(SKIPS) -m quick
+	@$(PYTEST) -n $$(($(JOBS) + 1)) $(SKIPS) -m 'quick or formatting'
 
 check: test-build
 	@$(PYTEST_MANY) $(SKIPS) -m 'quick or check'
@@ -198,7 +199,7 @@ check-all: namespaces test-build
 # With `make check`, the next three are the stages of .ci/run.
 check-ci: test-build
 	@.ci/packages daemons format
-	@$(PYTEST_MANY) -m ci
+	@$(PYTEST_MANY) -m 'ci or formatting'
 
 PROGRAMS_AND_SCENARIOS := tests/test_programs.py tests/integration/scenarios
 check-sanitized: sanitized-build

@@ -19,7 +19,7 @@ sys.dont_write_bytecode = False
 
 EXPECTED_SKIPS = (
     r"^skips denied_real_time_falls_back_to_the_highest_nice_priority$",  # where root may not raise its resource limits
-    r"^formatted with black 23",  # Debian 13's formats differently
+    r"^the tree is formatted with ",  # other versions than Debian 12's and 13's format differently
     *([r"^skips memory_is_locked_with_only_cap_ipc_lock$"] if SANITIZED else []),  # AddressSanitizer ignores mlockall()
 )
 """Regular expressions for the reasons why a test may be skipped on a supported system. Any other skip fails."""

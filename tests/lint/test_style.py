@@ -14,8 +14,8 @@ pytestmark = pytest.mark.quick
 CODE = (".c", ".h", ".py", ".sh", ".mk", ".am", ".ac")
 SPDX = "SPDX-License-Identifier: BSD-3-Clause"
 LINES_MAX = 800
-COLUMNS_MAX = 110
-"""As in .clang-format; `make format` brings C files into that form."""
+COLUMNS_MAX = {".c": 110, ".h": 110, ".py": 120}
+"""As in .clang-format and pyproject.toml. The formatters do not wrap comments or docstrings."""
 SIZE_MAX = 300 * 1024
 PARAGRAPH_MIN = 80
 OPENING = re.compile(r"\A/\*[^\n]*\*/\s*/\*(.*?)\*/", re.DOTALL)
@@ -49,12 +49,13 @@ def check_length(path, text):
 
 
 def check_columns(path, text):
-    if not path.endswith((".c", ".h")):
+    limit = COLUMNS_MAX.get(os.path.splitext(path)[1])
+    if not limit:
         return []
     return [
-        "%s:%d: %d columns; run make format" % (path, number, len(line))
+        "%s:%d: %d columns, but the limit is %d" % (path, number, len(line), limit)
         for number, line in enumerate(text.splitlines(), 1)
-        if len(line) > COLUMNS_MAX
+        if len(line) > limit
     ]
 
 
@@ -118,7 +119,8 @@ WRONG = {
     "a header without paragraph": (check_paragraph, "a.h", LICENCE + "#ifndef A\n"),
     "a header with a single word": (check_paragraph, "a.h", LICENCE + "/* Things. */\n#ifndef A\n"),
     "a long file": (check_length, "a.c", LICENCE + "int a;\n" * LINES_MAX),
-    "a long line": (check_columns, "a.c", "int " + "a" * COLUMNS_MAX + ";\n"),
+    "a long line": (check_columns, "a.c", "int " + "a" * COLUMNS_MAX[".c"] + ";\n"),
+    "a long line of Python": (check_columns, "a.py", "#" + "a" * COLUMNS_MAX[".py"] + "\n"),
     "a home directory": (check_paths, "a.py", 'open("/ho' 'me/me/x")'),
     "a working directory": (check_paths, "a.md", "cd /wo" "rk/tree"),
     "an unfinished place": (check_finished, "a.c", "/* TO" "DO: later */"),
