@@ -19,7 +19,8 @@ SHELL := /bin/bash
 # What is built by `sudo make` in somebody's clone belongs to that somebody in the end, as if it had been built without sudo.
 OWNER := $(shell stat -c %u .)
 ifneq ($(and $(filter 0,$(shell id -u)),$(filter-out 0,$(SUDO_UID)),$(filter $(SUDO_UID),$(OWNER)),$(if $(Q_INNER),,yes)),)
-MADE := build build-asan build-fuzz build-coverage build-aux autom4te.cache m4 aclocal.m4 configure config.h.in Makefile.in
+MADE := build build-asan build-fuzz build-coverage build-aux autom4te.cache m4 aclocal.m4 configure config.h.in Makefile.in \
+    compile_commands.json
 GOALS := $(or $(MAKECMDGOALS),all)
 .PHONY: $(GOALS) hand-over
 $(GOALS): hand-over
@@ -69,6 +70,8 @@ sudo make demo          a real cluster loses its link, a node and its arbiter
                         (TIMELINE=ours or upstream: what those daemons do meanwhile)
 make demo               without root or namespaces, the arbiter alone
 make format             format the C and Python files
+make compile_commands.json
+                        tell editors how the C files are compiled
 make cases              write what quorate says now into tests/cases
 make quick              formatting, lint, unit tests, cases, traces, fuzz corpora (a minute)
 sudo make check         also the simulator and real clusters (under four minutes)
@@ -159,6 +162,10 @@ format:
 	@git ls-files '*.c' '*.h' | xargs clang-format -i
 	@git ls-files '*.py' | xargs black --quiet
 
+compile_commands.json: build/Makefile FORCE
+	+@$(SUB) -C build $@
+	@ln -sf build/$@ $@
+
 # -- tests -----------------------------------------------------------------------------------------
 # This comes first, so that nothing is installed or built in vain.
 namespaces:
@@ -233,7 +240,7 @@ demo:
 
 # -- everything else is automake's -------------------------------------------------------------------
 clean:
-	rm -rf build build-asan build-fuzz build-coverage
+	rm -rf build build-asan build-fuzz build-coverage compile_commands.json
 
 distclean: clean
 	rm -rf configure aclocal.m4 autom4te.cache build-aux config.h.in config.h.in~ Makefile.in

@@ -124,6 +124,13 @@ check-voting: $(VOTING_TESTS)
 	for test in $(VOTING_TESTS); do ./$$test || exit; done
 .PHONY: bench-build check-build check-voting install-core-tools uninstall-core-tools
 
+# For editors and clang-tidy. Nothing is compiled: every file gets the common options, and those that a few files add.
+.PHONY: compile_commands.json
+compile_commands.json: config.h
+	$(AM_V_GEN)Q_SRC='$(abs_srcdir)' $(PYTHON3) -B $(srcdir)/tests/lint/tree.py | \
+	    $(PYTHON3) $(srcdir)/.ci/compile-commands $(COMPILE) $(LIBXML_CFLAGS) -DQ_COMMIT='""' -DSOURCE_DIR='""' >$@
+CLEANFILES += compile_commands.json
+
 # These targets belong to GNUmakefile, which runs configure itself.
 WRAPPER_TARGETS = help deps format demo packages packages-arm64 static image release cases quick namespaces test-build \
 	sanitized-build check-all check-ci check-sanitized check-packages soak coverage bench
