@@ -108,7 +108,7 @@ release:
 	    { echo 'The tree has changes. Commit them first, or --version would name the wrong commit.' >&2; exit 1; }
 	@.ci/packages repository
 	@test -n '$(KEY)' && gpg --list-secret-keys '$(KEY)' >/dev/null || \
-	    { echo 'Name the GnuPG key that signs the apt repository: make release KEY=... See HACKING.md.' >&2; exit 1; }
+	    { echo 'Name the GnuPG key that signs the apt repository: make release KEY=... See CONTRIBUTING.md.' >&2; exit 1; }
 	@rm -rf build/release build/debs build/quorate-*.tar.xz
 	+@$(MAKE) --no-print-directory deps image dist
 	@for release in $(RELEASES); do \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Code has the version as PACKAGE_VERSION. HACKING.md lists the other files that repeat it.
+# Code has the version as PACKAGE_VERSION. CONTRIBUTING.md lists the other files that repeat it.
 AC_PREREQ([2.71])
 AC_INIT([quorate], [0.1.0])
 AC_CONFIG_SRCDIR([common/base/err.h])
