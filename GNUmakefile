@@ -224,7 +224,8 @@ coverage: namespaces
 	+@$(SUB) build-coverage/Makefile
 	+@$(SUB) -C build-coverage check-build
 	@tests/coverage --reset build-coverage
-	@Q_BUILD=build-coverage $(PYTEST_MANY) -m 'quick or check or ci or sanitized' $(PROGRAMS_AND_SCENARIOS); \
+	@Q_BUILD=build-coverage $(PYTEST_MANY) -m 'quick or check or ci or sanitized' $(PROGRAMS_AND_SCENARIOS) \
+	    tests/cases tests/probe; \
 	    status=$$?; tests/coverage build-coverage && exit $$status
 
 bench: namespaces test-build
