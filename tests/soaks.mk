@@ -124,10 +124,11 @@ soak-kernels: test-build ## GFS2 and SBD on two emulated machines (ONLY=...): 45
 	@.ci/packages --guest build/guest
 	@$(PYTEST) -rP tests/kernels $(if $(ONLY),-k '$(ONLY)')
 
+STATIC_TEST = tests/integration/scenarios/quorate/data_dir.py::test_static_executable__serves_a_cluster_from_an_empty_root
 soak-static: static test-build ## the static files, ARM under emulation (ARCHS=...): 3 minutes each
 	@.ci/packages $(if $(filter-out $(ARCHITECTURE),$(ARCHS)),emulator)
 	@$(PYTEST) -m soak \
-	    $(ARCHS:%='tests/integration/scenarios/quorate/data_dir.py::test_static_executable[%-quick_start]') \
+	    $(ARCHS:%='$(STATIC_TEST)[%-quick_start]') \
 	    $(if $(filter $(ARCHITECTURE),$(ARCHS)),tests/integration/test_old_kernel.py)
 
 soak-image: ## the container image under Docker, in a fresh Debian 13: 10 minutes

@@ -133,7 +133,7 @@ def test_only_stalls_during_a_measurement_count(tmp_path):
         pytest.param("", 0, pytest.fail, id="says nothing"),
     ],
 )
-def test_result_of_a_program(output, status, outcome):
+def test_tap_output_and_exit_status_decide_the_outcome(output, status, outcome):
     try:
         found = check_tap(output, status)
     except (pytest.skip.Exception, pytest.fail.Exception) as exception:

@@ -76,18 +76,18 @@ def _run(argv, **environment):
 
 
 @pytest.mark.parametrize("name", ["qsim", "ringsim"])
-def test_simulator_in_full(name):
+def test_simulator_in_full_passes(name):
     """With more seeds, and with the mutations that few seeds show."""
     _run([BUILD / "tests/sim" / name, *_SIMULATOR_ARGUMENTS[name]])
 
 
 @pytest.mark.check
-def test_simulator_briefly():
+def test_simulator_briefly_passes():
     subprocess.run([BUILD / "tests/sim/qsim", "--seeds", "300"], timeout=_TIMEOUT_S, check=True)
 
 
 @pytest.mark.parametrize("suite, path", _programs())
-def test_program(suite, path):
+def test_program_passes(suite, path):
     name = os.path.basename(path)
     if suite == "fuzz":
         _run([BUILD / path, SRC / f"tests/fuzz/corpus/{name.removeprefix('fuzz_')}.hex"])

@@ -83,7 +83,7 @@ def _checks():
 
 
 @pytest.mark.parametrize("path", _FILES, ids=lambda path: path.stem)
-def test_output(path):
+def test_output_matches_the_recorded_case(path):
     expected, found = path.read_text(encoding="utf-8"), _regenerate(path)
     if found != expected:
         lines = difflib.unified_diff(expected.split("\n"), found.split("\n"), path.name, "now", n=6, lineterm="")

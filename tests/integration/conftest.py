@@ -6,6 +6,7 @@ pytest shows its timeline, and its logs are kept. It is never repeated.
 """
 
 import fcntl
+import re
 import shutil
 import signal
 
@@ -71,7 +72,8 @@ def scratch(pytestconfig):
 @pytest.fixture
 def lab(request, scratch, mix) -> Lab:
     """A `Lab` with the daemons of `mix`. Its hosts and networks exist only in the sandbox in which the test runs."""
-    directory = request.node.name.removeprefix("test_").replace("[", "+").rstrip("]")
+    short_name = re.sub(r"__\w+", "", request.node.name, count=1)  # without the outcome, to keep paths short
+    directory = short_name.removeprefix("test_").replace("[", "+").rstrip("]")
     return runner.make_lab(scratch, directory, mix)
 
 

@@ -180,7 +180,7 @@ def test_new_volume_is_accepted():
 
 @pytest.mark.parametrize("linked", ["certificates", "store", "durable"])
 @sandboxed
-def test_linked_directory(linked):
+def test_restore_keeps_a_directory_that_is_a_link(linked):
     layout = Layout("nss").install().use("alpha")
     listed, link = layout.listed(), getattr(layout, linked)
     run("mv", link, "/var/lib/elsewhere")
@@ -287,7 +287,7 @@ def test_damaged_backup_is_refused():
 
 @pytest.mark.parametrize("warning", ["revocation of cluster beta", "another CA", "rollover", "expired", "etcd"])
 @sandboxed
-def test_risk_needs_force(warning):
+def test_risky_restore_needs_force_and_can_be_undone(warning):
     """The restore can then be taken back."""
     layout = Layout("pem").install()
     if warning == "expired":
@@ -326,7 +326,7 @@ def test_arbiter_that_does_not_start_is_undone():
 
 @pytest.mark.parametrize("verb", ["stop", "start", "enable"])
 @sandboxed
-def test_faults_of_systemctl(verb):
+def test_restore_is_undone_or_can_finish_when_systemctl_fails(verb):
     new, layout = lost_arbiter(), Layout("nss").install().use("beta")
     add_unit()
     run("systemctl", "start", UNIT)
@@ -367,7 +367,7 @@ needs_strace = pytest.mark.skipif(SANITIZED, reason="needs a build without sanit
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("name", ["nss", "data", "empty"])
 @sandboxed
-def test_faults_of_restore(name, fault, everything):
+def test_interrupted_restore_leaves_a_recoverable_state(name, fault, everything):
     new, layout = lost_arbiter(), Layout(name)
     words, agreement = ["--yes"], layout.durable / "agreement-beta.grants"
     if name != "empty":
@@ -403,7 +403,7 @@ def test_faults_of_restore(name, fault, everything):
 @needs_strace
 @pytest.mark.parametrize("fault", [*FAULTS.values(), "retval=1:when=%d"], ids=[*FAULTS, "lost_write"])
 @sandboxed
-def test_faults_of_backup(fault):
+def test_interrupted_backup_leaves_a_complete_file_or_none(fault):
     layout = Layout("pem").install().use("alpha")
     before = tree()
     for wrapper in injections(lambda wrapper: layout.quorate("backup", BACKUP, wrapper=wrapper), fault, True):

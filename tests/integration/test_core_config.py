@@ -193,7 +193,7 @@ def difference(name, text, files):
 
 @pytest.mark.parametrize("group", cases.CASES)
 @sandboxed
-def test_same_verdicts(group, files):
+def test_files_are_accepted_and_refused_as_by_upstream(group, files):
     with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
         found = [one for one in pool.map(lambda case: difference(*case, files), cases.CASES[group].items()) if one]
     assert not found, "\n".join(found)
@@ -201,7 +201,7 @@ def test_same_verdicts(group, files):
 
 @each(cases.STRICTER)
 @sandboxed
-def test_only_ours_refuses(text, files):
+def test_files_that_only_upstream_accepts_are_refused_with_an_error(text, files):
     write(text, files)
     status, errors, _, _ = ours(CONF)
     assert status == 8 and errors
@@ -297,7 +297,7 @@ def listed(keys):
 
 @each(KEYS)
 @sandboxed
-def test_keys(text, files):
+def test_file_gives_the_same_keys_as_with_upstream(text, files):
     write(text, files)
     status, errors, _, keys = ours(CONF)
     assert status == 0, errors
@@ -386,7 +386,7 @@ LOST = re.compile(r"^(totem\.interface\.\d\.bindnetaddr|nodelist\.local_node_pos
 
 @each(RELOADS)
 @sandboxed
-def test_reload(text, files):
+def test_reload_gives_the_same_keys_as_with_upstream(text, files):
     again = CONF.with_name("again.conf")
     write(RELOAD_BASE, files)
     write(text, files, again)
@@ -409,7 +409,7 @@ def test_reload(text, files):
 
 @each(REFUSED)
 @sandboxed
-def test_reload_refused(text, files):
+def test_refused_reload_changes_no_key(text, files):
     again = CONF.with_name("again.conf")
     write(RELOAD_BASE, files)
     write(text, files, again)
@@ -444,7 +444,7 @@ NOT_STARTED = {
 
 @each(NOT_STARTED)
 @sandboxed
-def test_does_not_start(text, files):
+def test_file_that_passes_the_check_fails_at_startup_as_with_upstream(text, files):
     write(text, files)
     status, _, found = run(TOOL, CONF, "--start")
     errors = [line[2:] for line in found.splitlines() if line[:2] == "E "]
@@ -462,7 +462,7 @@ def test_does_not_start(text, files):
 
 
 @sandboxed
-def test_cmap(files):
+def test_cmap_answers_and_notifies_like_upstreams(files):
     """The same answers, values and notifications."""
     write(cases.conf(totem="token: 1000"), files)
     with upstream_daemon():
@@ -474,7 +474,7 @@ def test_cmap(files):
 
 
 @sandboxed
-def test_uidgid_directory(files):
+def test_uidgid_files_are_checked_as_by_upstream(files):
     directory = CONF.parent / "uidgid.d"
     directory.mkdir()
     write(cases.conf(), files)
@@ -499,7 +499,7 @@ def test_uidgid_directory(files):
 
 
 @sandboxed
-def test_missing_file(files):
+def test_missing_file_fails_as_with_upstream(files):
     status, errors, _ = upstream("/nonexistent")
     our_status, our_errors, _, _ = ours("/nonexistent")
     assert status == our_status == 8

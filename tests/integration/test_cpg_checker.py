@@ -107,6 +107,6 @@ CASES = (
 
 
 @pytest.mark.parametrize("cores, one, two, three, excused", [pytest.param(*case, id=name) for name, *case in CASES])
-def test_verdict(cores, one, two, three, excused):
+def test_checker_accepts_only_excused_differences(cores, one, two, three, excused):
     found = _verdict(cores, one, two, three)
     assert (not found) == excused, found

@@ -73,7 +73,7 @@ def site():
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_case(name, site):
+def test_case_passes_on_emulated_machines(name, site):
     site.send(name)
     if not site.poll(CASE_TIMEOUT_S):
         site.close()  # or the next case would get this one's answer

@@ -79,7 +79,7 @@ WRONG = {
 
 
 @pytest.mark.parametrize("sample", WRONG)
-def test_finds(sample):
+def test_wrong_sample_is_reported(sample):
     assert check_citations("a.c", WRONG[sample])
 
 

@@ -54,7 +54,7 @@ def test_all_commands_are_offered():
         pytest.param(["--format", "=", "j"], {"json"}, id="a format that was begun"),
     ],
 )
-def test_offers(words, wanted):
+def test_completion_offers_the_expected_words(words, wanted):
     assert offered("quorate", *words) == wanted
 
 

@@ -38,7 +38,7 @@ def test_every_target_has_a_rule_after_a_plain_configure(complete_build):
 
 
 @pytest.mark.ci
-def test_plain_configure(tmp_path):
+def test_plain_configure_keeps_system_paths_and_git_ignores_its_products(tmp_path):
     """Only our programs follow the prefix. And if they are built in place, no lint takes them for sources."""
     subprocess.run([SRC / "configure", "-q"], cwd=tmp_path, check=True)
     paths = expand(tmp_path, "$(bindir) $(sysconfdir) $(localstatedir) $(runstatedir)")

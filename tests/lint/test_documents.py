@@ -146,9 +146,10 @@ def check_tests(path, text):
 
 
 def scenario_names():
-    """The names of the scenarios as documents cite them, without the prefix test_."""
+    """The names of the scenarios as documents cite them: SUBJECT for test_SUBJECT__OUTCOME."""
     paths = [path for path in tree.files(".py") if path.startswith("tests/integration/scenarios/")]
-    return [name for path in paths for name in re.findall(r"^def test_(\w+)", tree.read(path), re.MULTILINE)]
+    names = [name for path in paths for name in re.findall(r"^def test_(\w+)", tree.read(path), re.MULTILINE)]
+    return [name.partition("__")[0] for name in names]
 
 
 def check_scenarios(path, text, names):
@@ -214,6 +215,11 @@ def test_scenarios_exist():
     tree.assert_clean(tree.files(".md"), check_scenarios, scenario_names())
 
 
+def test_no_two_scenarios_have_the_same_subject():
+    names = scenario_names()
+    assert not {name for name in names if names.count(name) > 1}
+
+
 def test_index_lists_every_document():
     tree.assert_none(check_index(tree.files(".md")))
 
@@ -260,5 +266,5 @@ WRONG = {
 
 
 @pytest.mark.parametrize("sample", WRONG)
-def test_finds(sample):
+def test_wrong_sample_is_reported(sample):
     assert WRONG[sample]()

@@ -206,7 +206,7 @@ CYCLES = {
 
 
 @pytest.mark.parametrize("sample", WRONG)
-def test_finds(sample):
+def test_wrong_sample_is_reported(sample):
     assert check(*WRONG[sample], SAMPLE_HEADERS)
 
 

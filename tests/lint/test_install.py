@@ -102,7 +102,7 @@ def make(top, *targets):
     subprocess.run(["make", "-C", build, *targets, "DESTDIR=" + top], env=env, check=True)
 
 
-def test_install_and_uninstall(tmp_path):
+def test_install_adds_the_expected_files_and_uninstall_removes_them(tmp_path):
     """One test, so that two workers never run make in the build directory at the same time."""
     top = str(tmp_path)
     make(top, "install")

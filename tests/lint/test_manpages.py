@@ -103,6 +103,6 @@ def test_every_program_has_a_page_and_every_page_is_installed():
         pytest.param(check_shown, NARROW, id="a column of single words"),
     ],
 )
-def test_finds(checker, text, tmp_path):
+def test_wrong_sample_is_reported(checker, text, tmp_path):
     (tmp_path / "bad.8").write_text(text)
     assert checker(tmp_path / "bad.8")

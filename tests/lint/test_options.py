@@ -185,5 +185,5 @@ WRONG = {
 
 
 @pytest.mark.parametrize("sample", WRONG)
-def test_finds(sample):
+def test_wrong_sample_is_reported(sample):
     assert WRONG[sample]()

@@ -82,7 +82,7 @@ def unit_text(name):
     return (BUILD / "init" / name).read_text(encoding="utf-8")
 
 
-def test_units(tmp_path):
+def test_systemd_units_have_no_findings(tmp_path):
     names = sorted(path.name for path in BUILD.glob("init/*.service"))
     assert {*SANDBOXED, DEVICE, CORE} <= set(names)
     write(tmp_path, "[Service]\nExecStart=/bin/true\n", "corosync.service")  # which the device's unit requires
@@ -108,6 +108,6 @@ WRONG = {
 
 
 @pytest.mark.parametrize("sample", WRONG)
-def test_finds(sample, tmp_path):
+def test_wrong_sample_is_reported(sample, tmp_path):
     check, name, old, new = WRONG[sample]
     assert check(write(tmp_path, re.sub(old, new, unit_text(name), flags=re.M), name))

@@ -132,7 +132,7 @@ WRONG = {
 
 
 @pytest.mark.parametrize("sample", WRONG)
-def test_finds(sample):
+def test_wrong_sample_is_reported(sample):
     check, path, text = WRONG[sample]
     assert check(path, text)
 

@@ -89,7 +89,7 @@ WRONG = {
 
 
 @pytest.mark.parametrize("name", WRONG)
-def test_finds(name, tmp_path):
+def test_wrong_sample_is_reported(name, tmp_path):
     assert check([sample(tmp_path, "bad", WRONG[name])])
 
 

@@ -102,7 +102,7 @@ _TEMPLATE = dummy("t", priority=4).replace("primitive", "template")
     clone=(f'<clone id="c"><group id="g">{meta("g", priority=2)}{dummy("a")}</group></clone>', 2 * PRIORITY + 1001),
     template=(f'{_TEMPLATE}<primitive id="a" template="t"/>', 4 * PRIORITY + 1001),
 )
-def test_weight(probe, case):
+def test_running_resources_determine_the_weight(probe, case):
     assert probe(case[0]).get("weight") == case[1]
 
 
@@ -144,7 +144,7 @@ _TOLERANT = dummy("a", **{"allow-unhealthy-nodes": "true"})
     tolerant=(_TOLERANT + dummy("b"), "migrate-on-red", [f"{_HEALTH} red"], 1000, None),
     tolerant_in_standby=(_TOLERANT, "migrate-on-red", [f"{_HEALTH} red", _STANDBY], 0, "standby"),
 )
-def test_services_that_stay(probe, case):
+def test_unavailable_node_weighs_only_the_services_that_stay(probe, case):
     """On a node that cannot take services, those count that Pacemaker leaves there."""
     resources, strategy, then, weight, reason = case
     answer = probe(resources, then=then, options={"node-health-strategy": strategy})
@@ -153,7 +153,7 @@ def test_services_that_stay(probe, case):
 
 
 @_cases(none=(PLAIN, False), real=(FENCE_DEVICE, True), kdump=(KDUMP, False))
-def test_fence_device(probe, case):
+def test_probe_reports_whether_there_is_a_fence_device(probe, case):
     assert probe(case[0])["fencing"]["device"] == case[1]
 
 
@@ -161,7 +161,7 @@ def test_fence_device(probe, case):
     "version,enabled,wait_s",
     [("2.1.5-a3f", False, 60), ("3.0.1", False, 60), ("3.0.2-1", True, 10), ("3.0.10", True, 10)],
 )
-def test_renamed_options(probe, version, enabled, wait_s):
+def test_fencing_options_are_read_by_the_names_of_the_running_version(probe, version, enabled, wait_s):
     both = {"fencing-enabled": "true", "stonith-watchdog-timeout": "1min", "fencing-watchdog-timeout": "10s"}
     answer = probe(options={**both, "dc-version": version, "no-quorum-policy": "suicide"})
     assert answer["fencing"] == {"enabled": enabled, "device": True, "wait_s": wait_s, "new_names": enabled}
@@ -199,7 +199,7 @@ def _check(probe, case, **common):
     fence_device=_case(["fence fence_device n2"], FENCE_DEVICE, *_give_up("fence", 2), options=FENCING),
     unfenceable=_case(["n2 unfenceable n2"], FENCE_DEVICE.replace("n2", "n2.example"), options=FENCING),
 )
-def test_outages(probe, case):
+def test_abandoned_services_and_broken_fencing_are_issues(probe, case):
     """Services that Pacemaker has given up, and fencing that would not work."""
     _check(probe, case)
 
@@ -216,7 +216,7 @@ _PENDING_START = """cibadmin --modify -o status -X
     one_instance=_case(["db banned n1"], f'<clone id="c">{PLAIN}</clone>', *_give_up("db", 1)),
     failed_long_ago=_case([], MONITORED, *_has_failed(3, 1000000000)),
 )
-def test_pending(probe, case):
+def test_pending_services_are_reported_with_their_cause(probe, case):
     _check(probe, case)
 
 
@@ -227,7 +227,7 @@ def test_pending(probe, case):
     unpromoted=_case([], PROMOTABLE, "crm_resource -r db-clone --meta -p target-role -v Unpromoted"),
     stop_all=_case([], PLAIN, options={"stop-all-resources": "true"}),
 )
-def test_no_issue(probe, case):
+def test_disabled_services_are_no_issue(probe, case):
     """What the administrator has disabled, and what plainly needs that."""
     _check(probe, case)
 
@@ -241,7 +241,7 @@ def test_no_issue(probe, case):
     in_maintenance=_case(["db unmanaged"], PLAIN, "crm_resource -r db --meta -p maintenance -v true"),
     unmanaged_and_stopped=_case(["db maybe_intended", "db unmanaged"], dummy("db", **{"is-managed": "false"})),
 )
-def test_guesses(probe, case):
+def test_guess_never_removes_an_issue(probe, case):
     """A guess never removes an issue."""
     _check(probe, case)
 
@@ -264,11 +264,11 @@ def _scores(first, second):
     drbd_resynchronises=_case(["db* replica n1"], DRBD, *_scores(10000, 10)),
     drbd_up_to_date=_case([], DRBD, *_scores(10000, 1000)),
 )
-def test_forecast_of_promotion(probe, case, question):
+def test_forecast_says_whether_a_replica_would_be_promoted(probe, case, question):
     _check(probe, case, forecast=question)
 
 
-def test_unchecked_replication(probe):
+def test_answer_says_when_replication_was_not_checked(probe):
     for resources, is_checked in ((PROMOTABLE, False), (DRBD, True)):
         answer = probe(resources, ids=(1, 2), then=_scores(10000, 1000))
         assert ("Replication was not checked." in answer["checked"]) != is_checked
@@ -290,12 +290,12 @@ def test_unchecked_replication(probe):
         ["db banned n4", "db scheduler n1"], PLAIN, *_give_up("db", 4), constraints=_ban("db", 2, 3), ids=(1, 2, 3, 4)
     ),
 )
-def test_forecast(probe, case):
+def test_forecast_names_what_a_shutdown_would_lose(probe, case):
     """What would be lost with a node."""
     _check(probe, case, forecast="shutdown")
 
 
-def test_forecast_while_a_node_joins(probe):
+def test_forecast_reports_a_node_that_has_not_joined_yet(probe):
     joining = '<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="pending" expected="down"/>'
     then = [f"cibadmin --modify -o status -X '{joining}'"]
     answer = probe(PLAIN + FENCE_DEVICE, (1, 2, 3), then, "shutdown", options=FENCING)

@@ -2,6 +2,7 @@
 """The options of these tests, and the fixture that makes machines which can reach each other."""
 import contextlib
 import os
+import re
 import signal
 
 import pytest
@@ -33,7 +34,8 @@ def make_machines(request):
 
     Call it once. From then on the test is in the machines' network, and cannot download anything."""
     need("systemd-nspawn", "systemd-container")
-    scenario = request.node.name.removeprefix("test_")
+    short_name = re.sub(r"__\w+", "", request.node.name, count=1)  # without the outcome, to keep paths short
+    scenario = short_name.removeprefix("test_")
 
     def make(trees, config=CONFIG):
         cleanup.enter_context(bridged_network())

@@ -10,7 +10,7 @@ from vm.trees import blocks
 CSYNC2 = "nossl * *;\ngroup ha_group { key /etc/csync2.key; host n1; host n2; include /etc/corosync/corosync.conf; }\n"
 
 
-def test_crm(make_machines):
+def test_crm__adds_shows_and_removes_the_device(make_machines):
     arbiter, nodes = install(make_machines, "pacemaker crmsh")
     first, second = nodes
     allow_ssh([arbiter, *nodes])

@@ -91,7 +91,7 @@ def restore_and_replace(arbiter, nodes):
     join(nodes, page["sh", "replace"], invite(arbiter, page["sh", "invite"]), 3)
 
 
-def test_howto(make_machines):
+def test_howto__changing_nodes_and_arbiter_keeps_the_service_running(make_machines):
     arbiter, nodes = install(make_machines(dict.fromkeys(ADDRESSES, tree()), config=None))
     pair = nodes[:2]
     before = service_history(pair)

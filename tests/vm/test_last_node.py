@@ -91,7 +91,7 @@ def boots_promptly(node, when):
     check(f"{DEVICE}.service: start operation timed out" not in journal, f"the boot does not wait {when}", journal)
 
 
-def test_last_node(make_machines):
+def test_last_node__packages_and_units_do_not_harm_a_lone_node(make_machines):
     machines = make_machines(debian_trees())
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     last, other = nodes

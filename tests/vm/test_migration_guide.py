@@ -37,7 +37,7 @@ def migrate_node(node, guide):
     node.must("systemctl start corosync-qdevice")
 
 
-def test_migration_guide(make_machines):
+def test_migration_guide__leads_to_our_arbiter_and_back(make_machines):
     guide = blocks("docs/howto/migrate.md")
     machines = make_machines(debian_trees())
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]

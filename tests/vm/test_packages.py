@@ -151,7 +151,7 @@ def daemons(machine):
     return {unit: pid for unit, pid in pids.items() if pid}
 
 
-def test_packages(make_machines):
+def test_packages__migration_upgrade_and_return_keep_quorum(make_machines):
     machines = make_machines(debian_trees())
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     reboot(machines.values())

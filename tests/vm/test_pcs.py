@@ -5,7 +5,7 @@ from vm.machines import wait_three_votes
 from vm.managers import check_device, check_no_device, install
 
 
-def test_pcs(make_machines):
+def test_pcs__creates_changes_and_destroys_cluster_and_arbiter(make_machines):
     arbiter, nodes = install(make_machines, "pacemaker pacemaker-cli-utils", pcsd=True)
     first, second = nodes
     for machine in (arbiter, *nodes):

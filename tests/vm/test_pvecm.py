@@ -18,7 +18,7 @@ TOTEM = """totem {
 """
 
 
-def test_pvecm(make_machines):
+def test_pvecm__sets_up_and_removes_the_device(make_machines):
     arbiter, nodes = install(make_machines)
     allow_ssh([arbiter, *nodes])
     nodes[0].must("corosync-keygen -l -k /etc/corosync/authkey")

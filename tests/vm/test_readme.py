@@ -188,7 +188,7 @@ def back(readme, nodes):
     wait_three_votes(nodes, "with it")
 
 
-def test_readme(make_machines):
+def test_readme__commands_work_as_written(make_machines):
     readme = read_pages()
     check(
         readme["sh", "build"] == "sudo make packages\n",

@@ -53,7 +53,7 @@ def uninstall(arbiter, nodes):
         machine.must("! pgrep -a 'quorate|corosync-q'")
 
 
-def test_replace_and_uninstall(make_machines):
+def test_replace_and_uninstall__guides_keep_the_service_running(make_machines):
     trees = debian_trees()
     machines = make_machines(trees)
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]

@@ -70,13 +70,13 @@ def quick_start(machines):
 
 
 @pytest.mark.skipif(not RELEASED.exists(), reason="needs the result of make release")
-def test_release(machines, tmp_path):
+def test_release__quick_start_works_with_the_published_files(machines, tmp_path):
     shutil.rmtree(tmp_path / "apt")
     shutil.copytree(RELEASED, tmp_path / "apt")
     quick_start(machines)
 
 
-def test_repository(machines, tmp_path):
+def test_repository__apt_installs_and_upgrades_from_it(machines, tmp_path):
     quick_start(machines)
     nodes = [machines[name] for name in NODES]
     publish(tmp_path, newer())
@@ -105,7 +105,7 @@ def reboot_in_turn(machines, inbox):
         inbox.messages.clear()
 
 
-def test_alerts(machines):
+def test_alerts__arrive_when_a_node_and_the_arbiter_lose_power(machines):
     quick_start(machines)
     inbox, (arbiter, one, two) = Inbox(ADDRESS), machines.values()
     one.wait_says("crm_mon -1", "Current DC: n")
@@ -137,7 +137,7 @@ def test_alerts(machines):
     arrives("[n1] n1 has lost the arbiter, and quorum is about to end", "urgent")
 
 
-def test_ansible(machines, tmp_path):
+def test_ansible__playbooks_work_with_our_packages(machines, tmp_path):
     need("ansible-playbook", "ansible-core")
     allow_ssh(machines.values())
     inbox, node = Inbox(ADDRESS), machines["n1"]

@@ -31,7 +31,7 @@ def wait_group(hosts):
         )
 
 
-def test_several(make_machines):
+def test_several__guide_gives_a_group_of_arbiters_that_survives_reboots(make_machines):
     hosts = list(make_machines(dict.fromkeys(HOSTS, tree()), config=None).values())
     for host in hosts:
         shutil.copytree(PACKAGES / "arbiter", host.tree / "root/arbiter")

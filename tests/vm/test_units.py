@@ -195,7 +195,7 @@ def run_machine(tree, machine, console):
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
-def test_units(scenario, tree, pytestconfig):
+def test_units__work_under_a_real_systemd(scenario, tree, pytestconfig):
     machine = pytestconfig.getoption("machine")
     console = DIRECTORY / f"console-{scenario}-{machine}.log"
     text = run_machine(tree, machine, console)

@@ -222,7 +222,7 @@ def examples():
 
 
 @pytest.mark.parametrize("example, passes, columns", [pytest.param(*rest, id=name) for name, *rest in examples()])
-def test_round(example, passes, columns):
+def test_round_gets_the_expected_verdict_and_counts(example, passes, columns):
     row = accounting.Row()
     row.add(example)
     found = {

@@ -94,7 +94,7 @@ class _Chaos:
 @pytest.mark.parametrize(
     "algorithm, nodes", [pytest.param("ffsplit", 2, marks=pytest.mark.ci), ("lms", 2), ("ffsplit", 4), ("lms", 4)]
 )
-def test_chaos(lab, seed, algorithm, nodes):
+def test_chaos__random_faults_never_cause_split_brain(lab, seed, algorithm, nodes):
     """Random partitions, kills, restarts and pauses are drawn from the seed; then everything is repaired."""
     lab.arbiter()
     cluster = lab.cluster(nodes=nodes, algorithm=algorithm)

@@ -57,14 +57,14 @@ def _heuristics(lab, groups, failing, winner, **config):
 
 @pytest.mark.mixes(*ANY_MIX)
 @pytest.mark.parametrize("algorithm", [pytest.param("ffsplit", marks=pytest.mark.ci), "lms"])
-def test_heuristics_two(lab, algorithm):
+def test_heuristics_two__favourite_that_fails_them_loses_the_split(lab, algorithm):
     """Two nodes, heuristics fail on the favourite: the other node wins."""
     _heuristics(lab, ([1], [2]), {1}, 1, algorithm=algorithm)
 
 
 @pytest.mark.mixes(*ANY_MIX)
 @pytest.mark.parametrize("algorithm", ["ffsplit", "lms"])
-def test_heuristics_four(lab, algorithm):
+def test_heuristics_four__partition_with_a_failing_node_loses_the_split(lab, algorithm):
     """Four nodes, heuristics fail on one node of the favourite partition: the other partition wins."""
     _heuristics(lab, ([1, 2], [3, 4]), {2}, 1, nodes=4, algorithm=algorithm)
 
@@ -93,7 +93,7 @@ def test_heuristics_move_the_vote(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 @pytest.mark.parametrize("algorithm", [pytest.param("ffsplit", marks=pytest.mark.ci), "lms"])
-def test_favourite_killed(lab, algorithm):
+def test_favourite_killed__other_node_takes_over(lab, algorithm):
     """The core and the device of the favourite are killed, and the other node takes over. When they are back, both
     nodes are quorate."""
     lab.arbiter()
@@ -108,7 +108,7 @@ def test_favourite_killed(lab, algorithm):
 
 @pytest.mark.mixes(*ANY_MIX)
 @pytest.mark.parametrize("algorithm", ["ffsplit", "lms"])
-def test_favourite_stopped(lab, algorithm):
+def test_favourite_stopped__other_node_keeps_quorum(lab, algorithm):
     """The favourite is stopped cleanly; the other node stays quorate."""
     lab.arbiter()
     cluster = lab.cluster(algorithm=algorithm)
@@ -122,7 +122,7 @@ def test_favourite_stopped(lab, algorithm):
 
 @pytest.mark.mixes(*ANY_MIX)
 @pytest.mark.parametrize("algorithm", ["ffsplit", pytest.param("lms", marks=pytest.mark.ci(mix=UPSTREAM_DEVICE))])
-def test_favourite_isolated(lab, algorithm):
+def test_favourite_isolated__other_node_takes_over_without_split_brain(lab, algorithm):
     """The favourite loses LAN and arbiter at once, as in a power failure, but keeps running and considers itself
     quorate. The other node takes over, but never while the favourite is still quorate."""
     lab.arbiter()
@@ -136,7 +136,7 @@ def test_favourite_isolated(lab, algorithm):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_favourite_partition_isolated(lab):
+def test_favourite_partition_isolated__other_partition_takes_over(lab):
     """Four nodes: the favourite partition is cut off from the other partition and from the arbiter; the other partition
     takes over."""
     lab.arbiter()
@@ -149,7 +149,7 @@ def test_favourite_partition_isolated(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_one_of_four_isolated(lab):
+def test_one_of_four_isolated__only_the_majority_keeps_quorum(lab):
     """Four nodes: one is cut off from everything. The majority goes on without the arbiter; the single node gives up
     when its device notices, at most two heartbeat intervals later."""
     lab.arbiter()
@@ -162,7 +162,7 @@ def test_one_of_four_isolated(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_device_killed_in_split(lab):
+def test_device_killed_in_split__vote_moves_only_after_it_has_ended(lab):
     """Two nodes split, the holder's device is killed: corosync keeps its vote until the device's timeout, so the
     other node may get it only after that."""
     lab.arbiter()
@@ -178,7 +178,7 @@ def test_device_killed_in_split(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_device_frozen_briefly_in_split(lab):
+def test_device_frozen_briefly_in_split__vote_stays(lab):
     """Two nodes split, SIGSTOP of the holder's device for less than its lease, or its heartbeat interval: nobody
     notices."""
     lab.arbiter()
@@ -196,7 +196,7 @@ def test_device_frozen_briefly_in_split(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_device_frozen_in_split(lab):
+def test_device_frozen_in_split__vote_moves_and_does_not_come_back(lab):
     """Two nodes split, SIGSTOP of the holder's device for more than its lease: the vote ends although the device cannot
     end it, moves, and does not come back with SIGCONT. (The upstream device's vote ends quorum.device.timeout after its
     last poll; with ours, the voter casts NO when the lease has ended.)"""
@@ -217,7 +217,7 @@ def test_device_frozen_in_split(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_device_killed_outside_split(lab):
+def test_device_killed_outside_split__other_node_wins_the_next_split(lab):
     """Two nodes, one device is killed: the two nodes are a majority without it; a split then goes to the other."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -231,7 +231,7 @@ def test_device_killed_outside_split(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_arbiter_unreachable_from_favourite(lab):
+def test_arbiter_unreachable_from_favourite__other_node_wins_the_split(lab):
     """The favourite loses the arbiter silently: both stay quorate while the LAN holds; after a partition, the other
     wins."""
     lab.arbiter()
@@ -247,7 +247,7 @@ def test_arbiter_unreachable_from_favourite(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_arbiter_refused_to_favourite(lab):
+def test_arbiter_refused_to_favourite__other_node_wins_the_split(lab):
     """The same with "no route to host" instead of silence."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -265,7 +265,7 @@ def test_arbiter_refused_to_favourite(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_holder_loses_arbiter_in_split(lab):
+def test_holder_loses_arbiter_in_split__vote_moves_after_the_holder_gives_up(lab):
     """Two nodes split, then the holder loses the arbiter: the vote moves, but not before the holder has given up."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -280,7 +280,7 @@ def test_holder_loses_arbiter_in_split(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_short_arbiter_outage_in_split(lab):
+def test_short_arbiter_outage_in_split__vote_stays(lab):
     """Two nodes split, the holder's path to the arbiter is silent for less than the device's timeout: nothing moves."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -296,7 +296,7 @@ def test_short_arbiter_outage_in_split(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(OUR_ARBITER, UPSTREAM_DEVICE)
-def test_upstream_timing_on_request(lab):
+def test_upstream_timing_on_request__vote_moves_without_waiting_for_the_lease(lab):
     """With -S vote_lease=upstream, for clusters with fencing, the other node need not wait until the vote of a silent
     node must have ended. (Not checked for safety, which this setting gives up.)"""
     lab.safety_demanded = False
@@ -312,7 +312,7 @@ def test_upstream_timing_on_request(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_corosync_crashes_beside_holder(lab):
+def test_corosync_crashes_beside_holder__vote_moves_to_the_other_partition(lab):
     """Four nodes split two and two; in the partition that holds the vote one corosync crashes. Its device shuts down
     cleanly, and the vote moves to the other partition. The node left behind casts NACK at once, but its votequorum
     learns of that only when the ring, which has just lost a member, has re-formed: until then it goes on, and the other

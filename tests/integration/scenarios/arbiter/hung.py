@@ -13,7 +13,7 @@ from .. import ANY_MIX
 @pytest.mark.parametrize(
     "algorithm, nodes, hung", [("ffsplit", 2, 1), ("ffsplit", 2, 2), ("lms", 2, 1), ("lms", 3, 1), ("lms", 3, 3)]
 )
-def test_hung_core(lab, algorithm, nodes, hung):
+def test_hung_core__other_nodes_keep_quorum(lab, algorithm, nodes, hung):
     """The core of node `hung` hangs; the others keep quorum, and all have it again when the core continues."""
     lab.arbiter()
     cluster = lab.cluster(algorithm=algorithm, nodes=nodes)
@@ -29,7 +29,7 @@ def test_hung_core(lab, algorithm, nodes, hung):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_hung_core_of_holder(lab):
+def test_hung_core_of_holder__other_node_takes_over(lab):
     """Two nodes split, the holder's core hangs: the other takes over. When it continues, the former holder no longer
     has the vote."""
     lab.arbiter()
@@ -46,7 +46,7 @@ def test_hung_core_of_holder(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_hung_core_in_losing_partition(lab):
+def test_hung_core_in_losing_partition__winners_keep_quorum(lab):
     """Four nodes split two and two; a core in the partition without the vote hangs: the other partition does not
     notice."""
     lab.arbiter()

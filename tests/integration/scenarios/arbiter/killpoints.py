@@ -18,7 +18,7 @@ _DECISION_S = 8
 
 @pytest.mark.mixes(OUR_ARBITER, UPSTREAM_DEVICE)
 @pytest.mark.parametrize("number", [1, 2, 3, 4, pytest.param(5, marks=pytest.mark.ci), 6, 7, 8, 9, 10])
-def test_killed_before_call(lab, number):
+def test_killed_before_call__restarted_arbiter_causes_no_split_brain(lab, number):
     """Two nodes are partitioned. The arbiter is killed on entry to its `number`th system call after that, and
     restarted: there is no split brain, and the favourite wins."""
     arbiter = lab.arbiter(quiet=True)

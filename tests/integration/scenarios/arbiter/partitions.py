@@ -40,7 +40,7 @@ _TWO = ([1, 2], [3, 4])
         ("lms", 2),
     ],
 )
-def test_two_nodes_split(lab, algorithm, tie_breaker):
+def test_two_nodes_split__tie_breaker_picks_the_winner(lab, algorithm, tie_breaker):
     """After a LAN partition, only the node that the tie-breaker prefers is quorate; healed, both are."""
     winner = 0 if tie_breaker == "lowest" else 1
     _partition_and_heal(lab, _ONE, winner, algorithm=algorithm, tie_breaker=tie_breaker)
@@ -58,7 +58,7 @@ def test_two_nodes_split(lab, algorithm, tie_breaker):
         ("lms", "highest"),
     ],
 )
-def test_four_nodes_split(lab, algorithm, tie_breaker):
+def test_four_nodes_split__tie_breaker_picks_the_winner(lab, algorithm, tie_breaker):
     """Four nodes split two and two: the partition with the node that the tie-breaker prefers is quorate."""
     winner = 0 if tie_breaker in ("lowest", 2) else 1
     _partition_and_heal(lab, _TWO, winner, nodes=4, algorithm=algorithm, tie_breaker=tie_breaker)
@@ -66,7 +66,7 @@ def test_four_nodes_split(lab, algorithm, tie_breaker):
 
 @pytest.mark.mixes(*ANY_NODES)
 @pytest.mark.parametrize("tie_breaker", [pytest.param(2, marks=pytest.mark.ci), 3])
-def test_four_lms_node_id(lab, tie_breaker):
+def test_four_lms_node_id__partition_of_the_named_node_wins(lab, tie_breaker):
     """The same with lms and a node ID as tie-breaker. Upstream's arbiter would send ACK only to the named node."""
     winner = 0 if tie_breaker == 2 else 1
     _partition_and_heal(lab, _TWO, winner, nodes=4, algorithm="lms", tie_breaker=tie_breaker)
@@ -74,74 +74,74 @@ def test_four_lms_node_id(lab, tie_breaker):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_two_2nodelms_lowest(lab):
+def test_two_2nodelms_lowest__lowest_node_wins_the_split(lab):
     """Two nodes, 2nodelms, tie-breaker lowest: as lms."""
     _partition_and_heal(lab, _ONE, 0, algorithm="2nodelms")
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_two_2nodelms_highest(lab):
+def test_two_2nodelms_highest__highest_node_wins_the_split(lab):
     """Two nodes, 2nodelms, tie-breaker highest: as lms."""
     _partition_and_heal(lab, _ONE, 1, algorithm="2nodelms", tie_breaker="highest")
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_two_ffsplit_udpu(lab):
+def test_two_ffsplit_udpu__split_is_decided_as_over_knet(lab):
     """Two nodes over udpu instead of knet: the transport makes no difference."""
     _partition_and_heal(lab, _ONE, 0, transport="udpu")
 
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_four_ffsplit_three_way(lab):
+def test_four_ffsplit_three_way__pair_wins_over_single_nodes(lab):
     """Four nodes split into {1} {2} {3,4}: the exact half wins over the single nodes."""
     _partition_and_heal(lab, ([1], [2], [3, 4]), 2, nodes=4)
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_four_lms_three_way(lab):
+def test_four_lms_three_way__largest_partition_wins(lab):
     """Four nodes, lms, split into {1} {2} {3,4}: the largest part wins, not the tie-breaker."""
     _partition_and_heal(lab, ([1], [2], [3, 4]), 2, nodes=4, algorithm="lms")
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_four_lms_one_three(lab):
+def test_four_lms_one_three__larger_partition_beats_the_tie_breaker(lab):
     """Four nodes, lms, split into {1} {2,3,4}: size beats the tie-breaker."""
     _partition_and_heal(lab, ([1], [2, 3, 4]), 1, nodes=4, algorithm="lms")
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_three_lms_single(lab):
+def test_three_lms_single__tie_breaker_picks_one_of_three_isolated_nodes(lab):
     """Three nodes, lms, split into single ones: the tie-breaker decides, one node goes on."""
     _partition_and_heal(lab, ([1], [2], [3]), 0, nodes=3, algorithm="lms")
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_three_lms_one_two(lab):
+def test_three_lms_one_two__larger_partition_beats_the_tie_breaker(lab):
     """Three nodes, lms, split into {1} {2,3}: size beats the tie-breaker."""
     _partition_and_heal(lab, ([1], [2, 3]), 1, nodes=3, algorithm="lms")
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_three_ffsplit_one_two(lab):
+def test_three_ffsplit_one_two__larger_partition_gets_the_vote(lab):
     """Three nodes, ffsplit (odd, not recommended): two of three need the arbiter's vote and get it."""
     _partition_and_heal(lab, ([1], [2, 3]), 1, nodes=3)
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_two_lms_wait_for_all(lab):
+def test_two_lms_wait_for_all__split_is_decided_as_usual(lab):
     """Two nodes, lms with wait_for_all: a LAN partition is decided as without it."""
     _partition_and_heal(lab, _ONE, 0, algorithm="lms", wait_for_all=True)
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_four_ffsplit_nobody(lab):
+def test_four_ffsplit_nobody__no_isolated_node_has_quorum(lab):
     """Four nodes split into single ones: nobody holds half, nobody is quorate."""
     _partition_and_heal(lab, ([1], [2], [3], [4]), None, nodes=4)
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_four_ffsplit_one_three(lab):
+def test_four_ffsplit_one_three__majority_beats_the_tie_breaker(lab):
     """Four nodes, ffsplit, split into {1} {2,3,4}: the majority wins although the tie-breaker is in the other part."""
     lab.arbiter()
     cluster = lab.cluster(nodes=4)
@@ -153,7 +153,7 @@ def test_four_ffsplit_one_three(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_keep_active_partition(lab):
+def test_keep_active_partition__holder_keeps_the_vote_when_scores_become_equal(lab):
     """With keep-active-partition, a partition that won by score keeps the vote when scores are equal again, even
     against the tie-breaker."""
     lab.arbiter()

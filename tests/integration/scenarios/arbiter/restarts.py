@@ -23,7 +23,7 @@ def _end(arbiter, how):
 @pytest.mark.mixes(*ANY_MIX)
 @pytest.mark.parametrize("algorithm", ["ffsplit", "lms"])
 @pytest.mark.parametrize("how", ["killed", "stopped", "shut_down"])
-def test_arbiter_restarted_outside_split(lab, how, algorithm):
+def test_arbiter_restarted_outside_split__nobody_loses_quorum(lab, how, algorithm):
     """The arbiter is restarted outside a split: nobody loses quorum, and the next split is decided as usual."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(algorithm=algorithm)
@@ -67,13 +67,13 @@ def _in_split(lab, how, **config):
         ("shut_down", "lms"),
     ],
 )
-def test_arbiter_restarted_in_split(lab, how, algorithm):
+def test_arbiter_restarted_in_split__same_partition_wins_again(lab, how, algorithm):
     """The arbiter is restarted during a split: the same partition is quorate again, the other never."""
     _in_split(lab, how, algorithm=algorithm)
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_arbiter_killed_in_split_four(lab):
+def test_arbiter_killed_in_split_four__same_partition_wins_again(lab):
     """Four nodes, two and two: as with two nodes."""
     _in_split(lab, "killed", nodes=4)
 
@@ -101,7 +101,7 @@ def test_restart_serves_the_old_holder_at_once(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_restart_with_the_holder_gone(lab):
+def test_restart_with_the_holder_gone__vote_moves_only_after_the_old_lease(lab):
     """The arbiter is killed during a split and the holder vanishes with it. After a restart it gives the vote to the
     other partition, but only when the vanished holder must have given up."""
     arbiter = lab.arbiter()
@@ -115,7 +115,7 @@ def test_restart_with_the_holder_gone(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_frozen_arbiter_briefly(lab):
+def test_frozen_arbiter_briefly__holder_keeps_quorum(lab):
     """The arbiter is stopped (SIGSTOP) during a split for less than the lease, or the device's timeout: nobody
     notices."""
     arbiter = lab.arbiter()
@@ -133,7 +133,7 @@ def test_frozen_arbiter_briefly(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_NODES)
-def test_frozen_arbiter(lab):
+def test_frozen_arbiter__resumes_without_causing_split_brain(lab):
     """During a split the arbiter is stopped (SIGSTOP) for longer than every lease, then continues: whatever it does
     then, there is no split brain, and the split is decided again."""
     arbiter = lab.arbiter()
@@ -147,7 +147,7 @@ def test_frozen_arbiter(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_swapped_outside_split(lab):
+def test_swapped_outside_split__change_of_arbiter_costs_no_quorum(lab):
     """Upstream arbiter, ours, upstream again, with a running cluster: nobody loses quorum, and each decides a split
     alike."""
     arbiter = lab.arbiter("upstream")
@@ -166,7 +166,7 @@ def test_swapped_outside_split(lab):
 
 @pytest.mark.check(mix=OUR_ARBITER)
 @pytest.mark.mixes(*ANY_NODES)
-def test_swapped_in_split(lab):
+def test_swapped_in_split__our_arbiter_picks_the_same_winner_as_upstreams(lab):
     """The upstream arbiter is replaced by ours during a split: the same partition is quorate again, the other never."""
     arbiter = lab.arbiter("upstream")
     cluster = lab.cluster()
@@ -185,7 +185,7 @@ def test_swapped_in_split(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_killed_again_and_again(lab):
+def test_killed_again_and_again__arbiter_never_votes_for_the_other_partition(lab):
     """During a split the arbiter is killed ever sooner after its start, in the middle of connecting, deciding and
     recording. When it is finally left alone, it serves the partition that had the vote; the other never had it."""
     arbiter = lab.arbiter()
@@ -205,7 +205,7 @@ def test_killed_again_and_again(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(OUR_ARBITER, QUICK_START)
-def test_relapse_repaired(lab):
+def test_relapse_repaired__arbiter_repeats_its_nack_when_a_withdrawn_vote_returns(lab):
     """The devices cast ACK after the LAN was partitioned but before the nodes notice: the loser's votequorum then turns
     its withdrawn vote on again (docs/spec/observed.md). The arbiter sees this and repeats its NACK: the relapse ends at
     once, not at the device's next poll."""
@@ -224,7 +224,7 @@ def test_relapse_repaired(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_two_clusters_apart(lab):
+def test_two_clusters_apart__split_of_one_does_not_affect_the_other(lab):
     """Two clusters with different algorithms and tie-breakers use one arbiter: each is decided by its own rules, and a
     split of one does not affect the other."""
     lab.arbiter(options=["-s", "req"])

@@ -34,7 +34,7 @@ def _probe(lab, arbiter, name="alpha"):
 
 
 @pytest.mark.ci
-def test_several_failover(lab):
+def test_several_failover__next_arbiter_takes_over_and_the_node_keeps_quorum(lab):
     """One node depends on the arbiter's vote. The arbiter in charge is stopped; the next one stands still; then a host
     dies, with etcd's leader. Each time the other arbiter takes over, the node keeps its quorum, and its rival never
     gets it."""
@@ -66,7 +66,7 @@ def test_several_failover(lab):
     check_no_overlap(lab)
 
 
-def test_several_rivals(lab):
+def test_several_rivals__two_arbiters_never_vote_for_both_partitions(lab):
     """The partitions of a cluster reach different arbiters. The second arbiter turns its node away while the first one
     lives. When the first loses etcd but not its node, the vote moves, and the two partitions never have it at once."""
     group = Group(lab, members=1).start()
@@ -87,7 +87,7 @@ def test_several_rivals(lab):
     check_no_overlap(lab)
 
 
-def test_several_etcd_problems(lab):
+def test_several_etcd_problems__arbiter_answers_only_while_it_can_rely_on_etcd(lab):
     """While etcd stands still, no answer leaves, a client cannot pile answers up, and new connections are sent on. A
     key of an unknown format stops only its cluster. After etcd has lost its data, the arbiter distrusts every
     cluster."""
@@ -134,7 +134,7 @@ def test_several_etcd_problems(lab):
     ), "a single arbiter distrusts the state directory that one of several left"
 
 
-def test_several_secured(lab):
+def test_several_secured__arbiters_log_in_to_etcd_and_report_wrong_credentials(lab):
     """etcd demands TLS, a client certificate and a password. Status names a wrong CA, a wrong password, and an arbiter
     with other settings. Arbiters log in again when etcd has revoked their tokens."""
     group = Group(lab, members=1, scheme="https")
@@ -212,7 +212,7 @@ def test_several_secured(lab):
     _probe(lab, good).join("alpha", 1).echo()
 
 
-def test_several_unauthenticated(lab):
+def test_several_unauthenticated__clients_cannot_pile_up_answers(lab):
     """Clients outside any cluster cannot pile up answers that wait for a keep-alive: sending them all at once would
     hold up every vote."""
     group = Group(lab, arbiters=1, members=1).start()
@@ -228,7 +228,7 @@ def test_several_unauthenticated(lab):
     refused.expect_closed("a request before the refusal of INIT was sent")
 
 
-def test_several_spellings(lab):
+def test_several_spellings__certificate_is_valid_only_for_its_exact_cluster_name(lab):
     """A certificate is good only for its own spelling of the name. Another spelling would leave a key in etcd for ever,
     and could be the name of a cluster whose nodes are connected to another arbiter."""
     group = Group(lab, arbiters=1, members=1).start()
@@ -243,7 +243,7 @@ def test_several_spellings(lab):
     assert keys == ["/quorate/clusters/alpha"], "the clusters in etcd"
 
 
-def test_several_priority(lab):
+def test_several_priority__node_that_depends_on_the_vote_is_served_first(lab):
     """A node that depends on the vote overtakes the handshakes of nodes that can wait."""
     arbiter = Group(lab, arbiters=1, members=1).start().arbiters[0]
     lab.wires.attach("arb", 200)
@@ -346,7 +346,7 @@ class _Chaos:
                 self.repair(one)
 
 
-def test_several_chaos(lab):
+def test_several_chaos__random_faults_of_arbiters_and_etcd_cause_no_split_brain(lab):
     """Three arbiters and three members of etcd are killed, stopped, paused and cut off at random, while the partitions
     of two clusters reach different arbiters. One cluster has our devices, the other upstream ones and an address that
     moves. Two partitions are never quorate, and after each round all recover. One short round; an hour of them in `make

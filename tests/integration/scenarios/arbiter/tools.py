@@ -76,7 +76,7 @@ def _in_split(cluster):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_NODES)
-def test_tools_crossed(lab):
+def test_tools_crossed__ours_and_upstreams_print_the_same_with_either_arbiter(lab):
     """All four pairs of daemon and tool, before and during a split: text has the same shape line by line, the same exit
     status, and pcs can parse it."""
     arbiter = lab.arbiter("upstream", ["-s", "req"])
@@ -100,7 +100,7 @@ def test_tools_crossed(lab):
     assert sorted(parsed["alpha"]["nodes"]) == [1, 2], "nodes as pcs would read them"
 
 
-def test_tool_without_daemon(lab):
+def test_tool_without_daemon__fails_like_upstreams(lab):
     """No daemon, a dead daemon's socket, usage errors: our tool has the upstream tool's words and exit status."""
     arbiter = lab.arbiter("upstream", start=False)
     cases = [("-s",), ("-l",), ("-H",), (), ("-h",), ("-Z",), ("-c",), ("-s", "-p", ""), ("-s", "-p", "/" + "x" * 120)]
@@ -123,7 +123,7 @@ def test_tool_without_daemon(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_socket_requests(lab):
+def test_socket_requests__get_the_same_answers_as_from_upstream(lab):
     """Raw requests on the local socket, including odd ones: both daemons give the same answers."""
     arbiter = lab.arbiter("upstream", ["-s", "req"])
     cluster = lab.cluster()
@@ -145,7 +145,7 @@ def test_socket_requests(lab):
     assert arbiter.tool("-s").status == 0, "status afterwards"
 
 
-def test_crossed_shutdown(lab):
+def test_crossed_shutdown__our_tool_stops_upstreams_arbiter_and_vice_versa(lab):
     """Each tool shuts down the other flavour's daemon: exit status 0 on both sides, the socket is gone."""
     arbiter = lab.arbiter("upstream")
     for daemon, tool in (("upstream", "ours"), ("ours", "upstream"), ("ours", "ours")):
@@ -159,7 +159,7 @@ def test_crossed_shutdown(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_NODES)
-def test_json_and_decisions(lab):
+def test_json_and_decisions__tool_shows_votes_and_their_reasons(lab):
     """What the text leaves out: reasons, effective votes, partitions and certificates as JSON, and the decisions."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(tie_breaker="highest")
@@ -180,7 +180,7 @@ def test_json_and_decisions(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_device_tool_against_arbiter(lab):
+def test_device_tool_against_arbiter__shows_the_device_as_connected(lab):
     """The upstream corosync-qdevice-tool shows its device connected, with the arbiter's algorithm and tie-breaker."""
     lab.arbiter()
     cluster = lab.cluster(tie_breaker="highest")
@@ -197,7 +197,7 @@ def test_device_tool_against_arbiter(lab):
         wait_for("an echo reply", lambda: "Echo reply received" in cluster.nodes[1].device_tool("-s", "-v").out, 10)
 
 
-def test_tools_on_a_full_disk(lab):
+def test_tools_on_a_full_disk__report_the_lost_output_and_fail(lab):
     """A tool whose output is lost says so, and fails."""
     arbiter = lab.arbiter()
     node = lab.cluster().nodes[1]
@@ -208,7 +208,7 @@ def test_tools_on_a_full_disk(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_daemonised(lab):
+def test_daemonised__arbiter_serves_until_its_tool_stops_it(lab):
     """Without -f the parent exits 0 and the daemon serves; it can be shut down by its tool."""
     arbiter = lab.arbiter(start=False)
     arbiter.start_detached()

@@ -65,7 +65,7 @@ def _device_refuses(lab, node):
         pytest.param("req", "required", marks=pytest.mark.ci),
     ],
 )
-def test_tls_modes_match(lab, server, device):
+def test_tls_modes_match__device_connects_and_a_split_is_decided(lab, server, device):
     """TLS is active unless the arbiter's -s or the device's tls is off, and a split is decided."""
     active = "No" if "off" in (server, device) else "Yes (client certificate verified)"
     _tls_connects(lab, server, device, active)
@@ -73,13 +73,13 @@ def test_tls_modes_match(lab, server, device):
 
 @pytest.mark.mixes(*ANY_MIX)
 @pytest.mark.parametrize("server, device", [("off", "required"), ("req", "off")])
-def test_tls_modes_conflict(lab, server, device):
+def test_tls_modes_conflict__device_does_not_connect(lab, server, device):
     """One side requires TLS, and the other has it off. The upstream device exits; ours says why and tries again."""
     _tls_refuses(lab, server, device)
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_tls_off_device_on(lab):
+def test_tls_off_device_on__only_upstreams_device_accepts_plain_text(lab):
     """The upstream device believes any arbiter that says "no TLS". Ours has a certificate, and refuses plain text."""
     if lab.device_flavour == "upstream":
         _tls_connects(lab, "off", "on", "No")
@@ -88,7 +88,7 @@ def test_tls_off_device_on(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_tls_no_client_certificates(lab):
+def test_tls_no_client_certificates__devices_still_connect_with_tls(lab):
     """Arbiter -s req -c off: TLS without asking for certificates."""
     arbiter = lab.arbiter(options=["-s", "req", "-c", "off"])
     cluster = lab.cluster()
@@ -107,44 +107,44 @@ def _served_at(lab, options, address, **config):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_ipv4_only(lab):
+def test_ipv4_only__arbiter_serves_ipv4_clients(lab):
     """Arbiter -4: listens on IPv4 only; clients are shown with plain IPv4 addresses."""
     _served_at(lab, ["-4"], "4")
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_ipv6_only(lab):
+def test_ipv6_only__arbiter_serves_ipv6_clients(lab):
     """Arbiter -6, device told an IPv6 address."""
     _served_at(lab, ["-6"], "6", family=6)
 
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_both_families(lab):
+def test_both_families__default_socket_serves_ipv4_clients_too(lab):
     """No option: one socket serves IPv4 as well, shown as ::ffff:a.b.c.d."""
     _served_at(lab, [], "m")
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_named_address_4(lab):
+def test_named_address_4__arbiter_listens_on_the_ipv4_address_of_a_name(lab):
     """Arbiter -l NAME where the name has an IPv4 address; the device uses the name too."""
     _served_at(lab, ["-l", "arbiter4"], "4", host="arbiter4")
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_named_address_6(lab):
+def test_named_address_6__arbiter_listens_on_the_ipv6_address_of_a_name(lab):
     """Arbiter -l NAME where the name has an IPv6 address, cluster over IPv6."""
     _served_at(lab, ["-l", "arbiter6"], "6", host="arbiter6", family=6)
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_other_port(lab):
+def test_other_port__arbiter_serves_clients_there(lab):
     """Arbiter -p 6000."""
     _served_at(lab, ["-p", "6000"], "m", net={"port": 6000})
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_max_clients(lab):
+def test_max_clients__client_beyond_the_limit_is_disconnected(lab):
     """Arbiter -m 1: the second device is disconnected at once and keeps trying; the first one stays connected."""
     arbiter = lab.arbiter(options=["-m", "1"])
     cluster = lab.cluster(wait=False)
@@ -159,7 +159,7 @@ def test_max_clients(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_pid_lock(lab):
+def test_pid_lock__second_arbiter_exits_and_the_first_keeps_serving(lab):
     """A second arbiter on the same host ends with status 1 and does not disturb the first."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -172,7 +172,7 @@ def test_pid_lock(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_unprivileged_user(lab):
+def test_unprivileged_user__arbiter_decides_a_split_without_root(lab):
     """The arbiter runs as user coroqnetd with the file ownership that the package sets up."""
     arbiter = lab.arbiter(start=False)
     arbiter.host.run(["/usr/bin/chown", "coroqnetd:coroqnetd", "/run/corosync-qnetd"], ok=True)
@@ -201,7 +201,7 @@ def _server_certificate(arbiter):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_NODES)
-def test_certificates_reloaded(lab):
+def test_certificates_reloaded__no_client_or_vote_is_lost(lab):
     """SIGHUP after the server certificate was renewed: new connections see the new one, no client is dropped, no vote
     is lost, in a split and outside one."""
     arbiter = lab.arbiter(options=["-s", "req"])
@@ -221,7 +221,7 @@ def test_certificates_reloaded(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_unreadable_certificates_refused(lab):
+def test_unreadable_certificates_refused__reload_keeps_the_old_certificate(lab):
     """SIGHUP while the database is missing: the old certificate stays in use and the log says so."""
     arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster()
@@ -241,7 +241,7 @@ _PEM = ",".join(f"tls_{name}_file=/etc/corosync/qnetd/{name}.pem" for name in ("
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_pem_credentials(lab):
+def test_pem_credentials__arbiter_serves_without_an_nss_database(lab):
     """Certificate, key and CA from PEM files, no NSS database at all; devices with their NSS databases."""
     arbiter = lab.arbiter(options=["-s", "req", "-S", _PEM], start=False)
     certs.install_arbiter(arbiter.host, lab.certificates, "qnetd-pem")
@@ -254,7 +254,7 @@ def test_pem_credentials(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_from_database_to_pem_files(lab):
+def test_from_database_to_pem_files__no_client_notices_the_change(lab):
     """The arbiter moves from the NSS database to PEM files of the same CA and back, and no client notices."""
     arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster()
@@ -269,7 +269,7 @@ def test_from_database_to_pem_files(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_password_protected_database(lab):
+def test_password_protected_database__arbiter_starts_only_with_the_password(lab):
     """An NSS database with a password from a file; without the file the arbiter ends with status 1 and says why."""
     settings = "nss_pwd_file=/etc/corosync/qnetd/nssdb/password.txt"
     arbiter = lab.arbiter(options=["-s", "req", "-S", settings], start=False)

@@ -27,7 +27,7 @@ def _edit(node, pattern, replacement):
     conf.write_text(re.sub(pattern, replacement, conf.read_text(encoding="ascii")), encoding="ascii")
 
 
-def test_certs_check(lab):
+def test_certs_check__doctor_finds_each_problem_of_a_node(lab):
     """In a cluster with votes, the doctor finds nothing, and leaves the arbiter's clients unchanged. Then it finds:
     wrong clocks, loose permissions, a lost store, a certificate that expires, a revocation, and a new CA."""
     hands = Hands(lab)
@@ -71,7 +71,7 @@ def test_certs_check(lab):
     wait_finding(arbiter, "qnetd.clients_refused", "on that node, quorate doctor shows what to do")
 
 
-def test_certs_check_of_the_arbiter(lab):
+def test_certs_check_of_the_arbiter__doctor_finds_damaged_and_lost_files(lab):
     """A daemon with other certificates, a unit that is not enabled, and files that are damaged, lost, or hidden from
     the daemon's user."""
     hands = Hands(lab)
@@ -121,7 +121,7 @@ def test_certs_check_of_the_arbiter(lab):
 
 
 @pytest.mark.ci
-def test_certs_check_of_a_new_node(lab):
+def test_certs_check_of_a_new_node__doctor_finds_common_setup_mistakes(lab):
     """What new users run into: a closed firewall, missing root privileges, mistakes in corosync.conf, and a core that
     is down."""
     enrolment = Enrolment(lab)
@@ -183,7 +183,7 @@ class _WrongClock(Relay):
             secure.unwrap()
 
 
-def test_certs_check_impossible_time(lab):
+def test_certs_check_impossible_time__doctor_ignores_a_time_that_would_overflow(lab):
     """The doctor does not calculate with a time that would overflow."""
     arbiter, node = lab.arbiter("ours"), lab.cluster(start=False).nodes[1]
     with _WrongClock(lab, arbiter.address) as liar:

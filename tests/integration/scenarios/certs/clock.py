@@ -61,25 +61,25 @@ def _arbiter_behind(lab, *options, device):
 
 
 @pytest.mark.ci
-def test_certs_clock_of_node_nss(lab):
+def test_certs_clock_of_node_nss__node_in_the_past_warns_and_gets_the_vote(lab):
     """A node whose clock is 400 days behind joins, gets the vote and renews its certificate, with warnings. NSS
     databases."""
     _node_behind(lab)
 
 
-def test_certs_clock_of_node_pem(lab):
+def test_certs_clock_of_node_pem__node_in_the_past_warns_and_gets_the_vote(lab):
     """A node whose clock is 400 days behind joins, gets the vote and renews its certificate, with warnings. PEM
     files."""
     _node_behind(lab, "--pem")
 
 
-def test_certs_clock_of_arbiter_nss(lab):
+def test_certs_clock_of_arbiter_nss__arbiter_in_the_past_warns_and_still_votes(lab):
     """An arbiter whose clock is 400 days behind enrols nodes, gives the vote, reloads and renews, with warnings. NSS
     databases, upstream's device."""
     _arbiter_behind(lab, device="upstream")
 
 
-def test_certs_clock_of_arbiter_pem(lab):
+def test_certs_clock_of_arbiter_pem__arbiter_in_the_past_warns_and_still_votes(lab):
     """An arbiter whose clock is 400 days behind enrols nodes, gives the vote, reloads and renews, with warnings. PEM
     files, our device."""
     _arbiter_behind(lab, "--pem", device="ours")

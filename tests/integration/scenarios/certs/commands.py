@@ -25,7 +25,7 @@ def _refused(result, status, *words):
         assert word in result.err, f"{word!r} in {result.err!r}"
 
 
-def test_certs_in_a_container(lab):
+def test_certs_in_a_container__nameless_user_can_sign_and_run_the_arbiter(lab):
     """A user without a name, who can write only /etc/corosync, creates the CA, signs, and runs the arbiter."""
     hands = Hands(lab)
     host, node, ca = hands.arbiter.host, hands.nodes[0], "/etc/corosync/ca.crt"
@@ -51,7 +51,7 @@ def test_certs_in_a_container(lab):
 
 
 @pytest.mark.ci
-def test_certs_command_lines(lab):
+def test_certs_command_lines__wrong_usage_fails_like_upstreams_scripts(lab):
     """For wrong command lines, statuses and streams are those of the upstream scripts, and ours name what is wrong."""
     hands = Hands(lab)
     node = hands.nodes[0]
@@ -93,7 +93,7 @@ def test_certs_command_lines(lab):
 
 
 @pytest.mark.sanitized
-def test_certs_requests_refused(lab):
+def test_certs_requests_refused__bad_files_and_weak_keys_get_no_certificate(lab):
     """A request with CA:TRUE and the arbiter's name gives a certificate only for the cluster and for clients. Files
     that are not requests, weak keys and wrong steps are refused with a status and a message, without a path; a former
     certificate stays.
@@ -181,7 +181,7 @@ def test_certs_requests_refused(lab):
     )
 
 
-def test_certs_identity_lost(lab):
+def test_certs_identity_lost__arbiter_learns_a_complete_identity_again(lab):
     """An arbiter that has lost its register of clusters accepts a complete identity, says so, and knows it from then
     on; it does not accept another cluster's. It can still revoke what it does not know."""
     hands = Hands(lab)
@@ -229,7 +229,7 @@ def test_certs_identity_lost(lab):
     ), "the list of what is revoked"
 
 
-def test_certs_names(lab):
+def test_certs_names__special_characters_survive_signing_and_import(lab):
     """Names with every character that breaks the upstream script survive request, signing and packing, and reach the
     other node unchanged."""
     hands = Hands(lab)
@@ -258,7 +258,7 @@ def test_certs_names(lab):
         assert [one["name"] for one in listed] == ["QNet CA", name], "names on the other node"
 
 
-def test_certs_lifetimes_and_list(lab):
+def test_certs_lifetimes_and_list__show_who_has_a_certificate_until_when(lab):
     """--days and --server-name: the arbiter's list says who has what until when; OpenSSL's own client verifies the
     arbiter's certificate by host name and by address."""
     hands = Hands(lab)
@@ -365,7 +365,7 @@ def test_certs_lifetimes_and_list(lab):
     server.kill()
 
 
-def test_certs_links(lab):
+def test_certs_links__root_does_not_write_through_planted_links(lab):
     """Where the arbiter's user owns the directory of the certificates, as in the RPM layout, that user adds links:
     root's tool neither writes nor changes a mode where they lead, and either does its work or says what is in the
     way."""
@@ -444,7 +444,7 @@ def test_certs_links(lab):
     check_victim("nssdb")
 
 
-def test_certs_links_for_reading(lab):
+def test_certs_links_for_reading__root_does_not_open_planted_links(lab):
     """Nor does root open what such links lead to when it only reads: that may be another service's key, or a device."""
     hands = Hands(lab)
     arbiter = hands.arbiter.host
@@ -479,7 +479,7 @@ def test_certs_links_for_reading(lab):
     check_unopened("corosync-qnetd-certutil", "--convert", "nss")
 
 
-def test_certs_database_of_another_user(lab):
+def test_certs_database_of_another_user__tools_drop_root_before_loading_it(lab):
     """However the arbiter's user comes to control the database, root's tools work, and every process gives up
     root and root's terminal before it loads NSS's database code."""
     hands = Hands(lab)
@@ -544,7 +544,7 @@ def test_certs_database_of_another_user(lab):
     _refused(hands.qnetd("ours", "--renew", status=None), 1, "chmod -R g-w")
 
 
-def test_certs_false_key_in_archive(lab):
+def test_certs_false_key_in_archive__import_is_refused(lab):
     """-m refuses an RSA key whose private numbers do not belong to its public ones.
     And it refuses more certificates than the store could read again."""
     hands = Hands(lab)
@@ -579,7 +579,7 @@ def test_certs_false_key_in_archive(lab):
     )
 
 
-def test_certs_revoked_until_the_end_of_time(lab):
+def test_certs_revoked_until_the_end_of_time__signing_says_that_no_serial_is_left(lab):
     """A certificate on record with the largest serial number is revoked. No later number is left, and signing says
     so."""
     hands = Hands(lab)

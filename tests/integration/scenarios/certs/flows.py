@@ -27,7 +27,7 @@ def _mode(host, path):
 
 
 @pytest.mark.ci
-def test_certs_ours_for_upstream_daemons(lab):
+def test_certs_ours_for_upstream_daemons__are_accepted(lab):
     """Certificates made with our tools on all hosts serve the upstream arbiter and the upstream device; databases,
     nicknames and trust are upstream's."""
     hands = Hands(lab, arbiter="upstream", device="upstream")
@@ -39,14 +39,14 @@ def test_certs_ours_for_upstream_daemons(lab):
     assert "client certificate verified" in hands.arbiter.tool("-l", "-v").out, "certificates of clients are verified"
 
 
-def test_certs_upstream_tools_on_nodes(lab):
+def test_certs_upstream_tools_on_nodes__work_with_our_tool_on_the_arbiter(lab):
     """Our tool on the arbiter, upstream's on the nodes; our daemons."""
     hands = Hands(lab)
     hands.upstream_flow("ours", "upstream")
     hands.start()
 
 
-def test_certs_upstream_tool_on_arbiter(lab):
+def test_certs_upstream_tool_on_arbiter__works_with_our_tools_on_the_nodes(lab):
     """The upstream tool on the arbiter, ours on the nodes; the upstream device. Then ours signs in the database that
     the upstream one made, and leaves the count of its serial numbers to it."""
     hands = Hands(lab, device="upstream")
@@ -60,7 +60,7 @@ def test_certs_upstream_tool_on_arbiter(lab):
 
 
 @pytest.mark.ci
-def test_certs_bare_ca(lab):
+def test_certs_bare_ca__works_without_extensions_with_either_arbiter(lab):
     """A CA without any extension gives our devices the vote, first from upstream's arbiter and then from ours. The
     doctor finds nothing wrong with it, and the vote decides a partition."""
     hands = Hands(lab, arbiter="upstream")
@@ -96,7 +96,7 @@ def test_certs_renewal_replaces_rsa(lab):
 
 
 @pytest.mark.ci
-def test_certs_pcs_calls(lab):
+def test_certs_pcs_calls__succeed_with_our_tools(lab):
     """The calls that pcs makes, in its environment (certificates.md 6): setup, client set-up over the files of a former
     cluster, request, signing, import on all nodes, a node that is added later, and the check of deployment tools."""
     hands = Hands(lab, nodes=3, device="upstream")
@@ -157,7 +157,7 @@ exec cp "$from" "$to"
 """
 
 
-def test_certs_quick_start(lab):
+def test_certs_quick_start__finishes_when_repeated_after_a_failure(lab):
     """-Q sets up all hosts over ssh and scp. Interrupted half way, because the arbiter cannot sign, it says which step
     failed, and the same command, repeated, finishes. Nodes that are already set up are then refused."""
     hands = Hands(lab)
@@ -200,7 +200,7 @@ def test_certs_quick_start(lab):
     hands.start()
 
 
-def test_certs_pem_flow(lab):
+def test_certs_pem_flow__daemons_find_the_files_without_a_setting(lab):
     """The same flow with PEM files: our daemons find them without a setting; each node can have its own key."""
     hands = Hands(lab)
     hands.upstream_flow("ours", "ours", "--pem")
@@ -225,7 +225,7 @@ def test_certs_pem_flow(lab):
     hands.start()
 
 
-def test_certs_converted(lab):
+def test_certs_converted__work_as_pem_files_and_as_databases_again(lab):
     """Databases made by the upstream tools are converted to PEM files and serve our daemons; converted back, they serve
     the upstream device again. Serial numbers continue, and a node that depends on the vote keeps it during a
     conversion."""
@@ -361,7 +361,7 @@ def test_certs_issuing_ca_stays_trusted(lab):
     assert "Cluster Cert" in listed, f"the node has no certificate: {listed}"
 
 
-def test_certs_of_a_company(lab):
+def test_certs_of_a_company__are_installed_only_if_devices_would_accept_them(lab):
     """Certificates from another CA, with an issuing one between: those that devices would not accept are refused with
     the name of the faulty field; the others serve our arbiter and the upstream device."""
     hands = Hands(lab, device="upstream")
@@ -428,14 +428,14 @@ def _switch_fips_on(lab):
 
 
 @pytest.mark.soak
-def test_certs_fips_join(lab):
+def test_certs_fips_join__succeeds_in_fips_mode(lab):
     """The quick start in FIPS mode."""
     _switch_fips_on(lab)
     Site(lab).join()
 
 
 @pytest.mark.soak
-def test_certs_fips_by_hand(lab):
+def test_certs_fips_by_hand__upstreams_procedure_works_in_fips_mode(lab):
     """Upstream's procedure with our tools and daemons, in FIPS mode."""
     _switch_fips_on(lab)
     hands = Hands(lab)

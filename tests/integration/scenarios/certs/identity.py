@@ -27,7 +27,7 @@ def _identity(host):
 
 
 @pytest.mark.ci
-def test_certs_identity_upstream(lab):
+def test_certs_identity_upstream__is_accepted_by_upstreams_daemons(lab):
     """Certificates with an identity serve the upstream arbiter and the upstream device."""
     enrolment = Enrolment(lab, device="upstream")
     for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
@@ -38,7 +38,7 @@ def test_certs_identity_upstream(lab):
     enrolment.start_cluster()
 
 
-def test_certs_identity_two_of_one_name(lab):
+def test_certs_identity_two_of_one_name__only_the_first_cluster_is_served(lab):
     """Two nodes have certificates of two clusters of one name: the first to connect is served; the other node's status
     and the arbiter say what to do. With a code for the first one's cluster it gets in. Renewal keeps a certificate's
     identity."""

@@ -33,7 +33,7 @@ def _invitation(enrolment, code):
 
 
 @pytest.mark.check
-def test_certs_join_from_nothing(lab):
+def test_certs_join_from_nothing__invitations_alone_give_a_cluster_the_vote(lab):
     """From empty hosts to a cluster with votes: -i and invite on the arbiter, enrol on each node, no files copied. Each
     node has its own key."""
     enrolment = Enrolment(lab)
@@ -50,7 +50,7 @@ def test_certs_join_from_nothing(lab):
     enrolment.start_cluster()
 
 
-def test_certs_join_pem(lab):
+def test_certs_join_pem__nodes_enrol_without_nss_databases(lab):
     """The same with PEM files on all hosts, codes in lower case without hyphens, and no step of the upstream flow on
     the arbiter."""
     enrolment = Enrolment(lab, options=["--pem"])
@@ -59,7 +59,7 @@ def test_certs_join_pem(lab):
     enrolment.start_cluster()
 
 
-def test_certs_join_as_upstream_user(lab):
+def test_certs_join_as_upstream_user__works_with_a_read_only_database(lab):
     """The arbiter runs as Debian's user, who can read the database of the upstream layout but write nothing in it; so
     does the program that it starts. A node joins, renews, is revoked."""
     enrolment = Enrolment(lab, start=False)
@@ -91,7 +91,7 @@ def test_certs_join_as_upstream_user(lab):
 
 
 @pytest.mark.sanitized
-def test_certs_join_refused(lab):
+def test_certs_join_refused__bad_code_gets_its_reason_and_changes_nothing(lab):
     """A code that is mistyped, withdrawn, expired, used, or for another cluster is refused with the right reason, on
     the node and in the arbiter's log, and leaves nothing behind."""
     enrolment = Enrolment(lab)
@@ -117,7 +117,7 @@ def test_certs_join_refused(lab):
     assert len(_invitations(enrolment)) == 3, "invitations left: used, other, expired"
 
 
-def test_certs_join_interrupted(lab):
+def test_certs_join_interrupted__retry_gets_the_same_certificate(lab):
     """A node's disk fails after the arbiter has issued its certificate: the same code with the same key gets the same
     certificate again; another node does not. Then the arbiter adds it to its record."""
     enrolment = Enrolment(lab)
@@ -136,7 +136,7 @@ def test_certs_join_interrupted(lab):
     assert [one["node"] for one in listed if one["role"] == "cluster"] == ["n1"], "the only certificate, in the record"
 
 
-def test_certs_join_without_code(lab):
+def test_certs_join_without_code__is_refused_and_logged(lab):
     """Without a code nobody gets anything, and every attempt is logged: guessed codes, a known invitation with another
     code, a request without a code, with a certificate that the arbiter has not issued, too long, damaged. Good nodes
     get in meanwhile.
@@ -187,7 +187,7 @@ def test_certs_join_without_code(lab):
     enrolment.arbiter.check_health()
 
 
-def test_certs_join_member_asks_without_end(lab):
+def test_certs_join_member_asks_without_end__is_rate_limited(lab):
     """Each question is logged, so after a burst a member has to wait like an unauthenticated client."""
     arbiter, here = lab.arbiter("ours"), attach(lab, 240)
     start, answered = time.monotonic(), 0
@@ -196,7 +196,7 @@ def test_certs_join_member_asks_without_end(lab):
     assert 0 < answered <= 105 + 2 * (time.monotonic() - start), f"{answered} questions were answered"
 
 
-def test_certs_join_after_flood(lab):
+def test_certs_join_after_flood__same_address_is_served_again(lab):
     """Two unauthenticated clients use both places of an address, and leave. Three seconds later the next one from there
     is served, although nobody has connected meanwhile."""
     enrolment = Enrolment(lab)
@@ -218,7 +218,7 @@ def test_certs_join_after_flood(lab):
     assert "neither a code nor a certificate" in say(arbiter, b"", here), "an answer after the penalty"
 
 
-def test_certs_join_man_in_the_middle(lab):
+def test_certs_join_man_in_the_middle__gains_nothing_and_the_code_stays_valid(lab):
     """A man in the middle who ends TLS himself learns nothing, and the node says why it stops; one who
     passes the bytes on and replays them gets nothing; the code is still good."""
     enrolment = Enrolment(lab)
@@ -240,7 +240,7 @@ def test_certs_join_man_in_the_middle(lab):
     enrolment.join(second, another)
 
 
-def test_certs_join_renewed_and_revoked(lab):
+def test_certs_join_renewed_and_revoked__node_returns_only_with_a_new_code(lab):
     """With a running cluster: a node renews its certificate; it is revoked and disconnected within a second, can
     neither come back nor renew nor join with an older code that names no node, and joins again with a new code; its
     device loads the new certificate unasked. The other node does not notice. Then the whole cluster is revoked."""
@@ -288,7 +288,7 @@ def test_certs_join_renewed_and_revoked(lab):
     assert connected() == [], "nodes that come back after a restart"
 
 
-def test_certs_renewal_with_explicit_curve(lab):
+def test_certs_renewal_with_explicit_curve__is_refused(lab):
     """A member asks to renew its certificate for a key that spells out its curve. No program of ours would read that
     certificate, not even the arbiter in its own records, so the arbiter refuses. The node can still renew with a new
     key."""
@@ -315,7 +315,7 @@ def test_certs_renewal_with_explicit_curve(lab):
     enrolment.hands.device(host, "ours", "--renew", "--host", enrolment.arbiter.address)
 
 
-def test_certs_costly_ca(lab):
+def test_certs_costly_ca__is_not_installed(lab):
     """A CA certificate outside the limits of common/tls/vetting.h is not installed. The answers to enrol and --renew
     take the same way as this file."""
     enrolment = Enrolment(lab)
@@ -356,7 +356,7 @@ def test_certs_costly_ca(lab):
     )
 
 
-def test_certs_arbiter_made_anew(lab):
+def test_certs_arbiter_made_anew__old_codes_fail_and_nodes_can_join_again(lab):
     """The certificates of a running arbiter are replaced, as after a theft. Codes of the former CA no longer work,
     its certificates are listed as dropped; a node that joins again is on record, and can be revoked within a second."""
     enrolment = Enrolment(lab)
@@ -394,7 +394,7 @@ def test_certs_arbiter_takes_new_files(lab):
     arbiter.check_health()
 
 
-def test_certs_join_flood(lab):
+def test_certs_join_flood__voting_continues_and_a_good_node_enrols(lab):
     """A flood of unfinished enrolments from eight addresses: the voting cluster does not notice, the arbiter itself
     stays idle, and a good node gets in."""
     enrolment = Enrolment(lab)

@@ -74,7 +74,7 @@ class _Pvecm:
 
 
 @pytest.mark.ci
-def test_certs_pvecm(lab):
+def test_certs_pvecm__setup_adds_the_third_vote_and_remove_takes_it_away(lab):
     """`pvecm qdevice setup` gives a running two-node cluster its third vote, with which one node stays quorate without
     the other; `remove` takes it away again, and `setup` brings it back."""
     hands = Hands(lab, device="ours")

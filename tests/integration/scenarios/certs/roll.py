@@ -74,7 +74,7 @@ def _issuers(hands):
 
 
 @pytest.mark.ci
-def test_certs_roll_over(lab):
+def test_certs_roll_over__change_of_ca_costs_no_vote(lab):
     """A new certificate for the arbiter, then another CA, with nodes renewing in between: no vote is lost and no
     lease ends. The second step, which would lock out a node, is refused and names it. At the end a node with a former
     certificate is refused, and the log says why; the others come back after a restart."""
@@ -122,7 +122,7 @@ def test_certs_roll_over(lab):
     enrolment.arbiter.check_health()
 
 
-def test_certs_roll_over_upstream(lab):
+def test_certs_roll_over_upstream__devices_are_accepted_at_each_step(lab):
     """Upstream tools and devices on the nodes: the new CA is installed by hand, then a new certificate by the upstream
     flow. At each step the devices, restarted, are accepted."""
     hands = Hands(lab, device="upstream")

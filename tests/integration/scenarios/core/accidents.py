@@ -11,7 +11,7 @@ from .. import OUR_CORE
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("device, busy", [("upstream", 2), ("upstream", 1), ("ours", 2)])
-def test_core_busy_partition(lab, device, busy):
+def test_core_busy_partition__full_send_queue_does_not_delay_the_decision(lab, device, busy):
     """Right after a partition, an application on node `busy` fills the send queue. The device and the tools are still
     served, and the partition is decided as quickly as in an idle cluster."""
     lab.device_flavour = device
@@ -39,7 +39,7 @@ def test_core_busy_partition(lab, device, busy):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_long_pause(lab):
+def test_core_long_pause__first_answer_afterwards_is_not_quorate(lab):
     """A core is paused until the other node has taken over. Its first answer afterwards is "not quorate"."""
     lab.device_flavour = "ours"
     lab.arbiter("ours").know_all()

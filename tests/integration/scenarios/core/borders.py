@@ -63,7 +63,7 @@ sys.exit(connect(b"cmap", ctypes.c_size_t(int(sys.argv[1]))) is None)"""
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_buffer_limit(lab):
+def test_core_buffer_limit__ordinary_user_is_refused_large_buffers(lab):
     """A user other than root gets buffers of 1 MiB, but not of 3 MiB."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", f"uidgid.uid.{_NOBODY_ID}", "u8", "1"], ok=True)
@@ -82,7 +82,7 @@ signal.pause()"""
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_port_taken(lab):
+def test_core_port_taken__node_returns_when_the_port_is_free(lab):
     """A user takes the ring's port while the interface is down: the node returns once that process has ended."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, transport="udpu")
     node = cluster.nodes[1]
@@ -114,7 +114,7 @@ def test_core_shm_is_cleaned(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_guest(lab):
+def test_core_guest__admitted_user_can_read_but_not_control_the_node(lab):
     """An admitted user who is not root, such as Pacemaker's group haclient, can read everything and create keys, but
     cannot name a file, admit anybody, cast a vote or stop a node."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"})
@@ -153,14 +153,14 @@ def test_core_guest(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_crowd_of_users(lab):
+def test_core_crowd_of_users__root_is_still_served(lab):
     """A user without access connects 10,000 times and says nothing: root is served, the ring changes, the log stays
     short."""
     _crowd(lab, 10000)
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_crowd_of_an_admitted_user(lab):
+def test_core_crowd_of_an_admitted_user__leaves_room_for_other_clients(lab):
     """A user with access connects 1,100 times: there is still room for others."""
     _crowd(lab, 1100, admitted=True)
 
@@ -179,7 +179,7 @@ def test_core_ignores_socket_mode(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_same_group(lab):
+def test_core_same_group__user_cannot_replace_another_users_ipc_files(lab):
     """A user who only shares the group of an admitted user cannot replace the files of that user's connections."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", "uidgid.uid.1000", "u8", "1"], ok=True)

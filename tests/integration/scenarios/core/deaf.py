@@ -78,7 +78,7 @@ _PAIR = ((1, 2), (2, 1))
         pytest.param("opo", "udpu", _PAIR, [3], id="opo-udpu"),
     ],
 )
-def test_core_half_deaf(lab, letters, transport, pairs, stay):
+def test_core_half_deaf__one_way_loss_removes_exactly_one_node(lab, letters, transport, pairs, stay):
     """In each of `pairs`, the first node does not hear the second. Exactly one node goes, and the nodes in `stay` keep
     their quorum. Their ring lasts and serves its clients, and all merge after the repair. In `letters`, o is our core
     and p is upstream's."""
@@ -109,7 +109,7 @@ def test_core_half_deaf(lab, letters, transport, pairs, stay):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("cancel", ["yes", "no"])
-def test_core_large_lost_briefly(lab, cancel):
+def test_core_large_lost_briefly__ring_survives_a_short_loss_of_large_datagrams(lab, cancel):
     """A switch port loses large datagrams for 5 s, with and without cancel_token_hold_on_retransmit. The ring survives.
     Even on a slow machine the token makes this many visits in time."""
     cluster, groups = _start(
@@ -124,7 +124,7 @@ def test_core_large_lost_briefly(lab, cancel):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_large_lost_for_good(lab):
+def test_core_large_lost_for_good__node_that_loses_large_datagrams_is_removed(lab):
     """A switch port keeps losing large datagrams: its node goes, and the others serve their clients."""
     cluster, groups = _start(lab, "ooo", "udpu")
     start = now_ns()

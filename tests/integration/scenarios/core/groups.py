@@ -50,7 +50,7 @@ def _check_tool(cluster, groups):
         ("pop", "knet"),
     ],
 )
-def test_core_groups(lab, letters, transport):
+def test_core_groups__members_get_the_same_messages_in_the_same_order(lab, letters, transport):
     """All members of a process group receive the same messages, of all sizes, in the same order, while nodes are cut
     off, killed and stopped. In `letters`, o is our core and p is upstream's."""
     cluster = _cluster(lab, letters, transport)
@@ -90,7 +90,7 @@ def test_core_groups(lab, letters, transport):
 @pytest.mark.busy
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("letters, transport", [("oo", "knet"), ("op", "udpu"), ("po", "knet")])
-def test_core_group_members(lab, letters, transport):
+def test_core_group_members__all_see_the_same_joins_and_leaves(lab, letters, transport):
     """On two nodes, processes join a group, send, leave or are killed, in the middle of each other's messages; all
     receive the same changes and reasons."""
     cluster = _cluster(lab, letters, transport)
@@ -139,7 +139,7 @@ def _form_anew(cluster):
 @pytest.mark.busy
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("letters, transport", [("opo", "knet"), ("ppo", "udpu")])
-def test_core_group_pauses(lab, letters, transport):
+def test_core_group_pauses__paused_node_misses_only_earlier_messages(lab, letters, transport):
     """Node 2's core is paused again and again, for so long that the others form a ring without it. All nodes have more
     to send than the ring can carry, so fragmented messages are under way whenever node 2 comes back. It misses only the
     messages that began before."""
@@ -173,7 +173,7 @@ def _members_on(node):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("letters", ["ppo", "poo"])
-def test_core_groups_outdated(lab, letters):
+def test_core_groups_outdated__node_with_an_old_config_leaves_no_members_behind(lab, letters):
     """Node 3 has an older config_version, and has group members when it meets the others and leaves them: none of these
     members stays behind."""
     cores = {i + 1: _LETTERS[letter] for i, letter in enumerate(letters)}

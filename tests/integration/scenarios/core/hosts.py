@@ -32,7 +32,7 @@ _CLIENTS = {
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("core", ["ours", "upstream"])
-def test_core_pid_namespaces(lab, core):
+def test_core_pid_namespaces__only_root_is_served_from_another_namespace(lab, core):
     """Tools of both kinds and our device run in another PID namespace than the core, inside or outside of it. Root is
     served, other users are not, and the device decides a partition."""
     lab.core_flavour = core
@@ -96,7 +96,7 @@ def _stop(cluster):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_unusable_link(lab):
+def test_core_unusable_link__ring_runs_on_the_other_link(lab):
     """One of two links uses SCTP, which the host may lack, or its port is taken. Like upstream's core, ours runs on the
     other link, from its start and after a reload, and -t agrees. It refuses to start or reload without any link."""
     cluster = lab.cluster(device=False, start=False, cores={1: "ours", 2: "upstream"})
@@ -153,7 +153,7 @@ for address in sys.argv[1:]:
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_arbiter_addresses(lab):
+def test_core_arbiter_addresses__ours_listens_wherever_upstreams_does(lab):
     """With -4, -6, -l or none of them, our arbiter accepts clients on every address on which upstream's does."""
     arbiter = lab.arbiter(start=False)
     addresses = [Wires.address("arb", ARBITER_NUMBER, family) for family in (4, 6)]
@@ -182,7 +182,7 @@ def test_core_arbiter_addresses(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_process_name(lab):
+def test_core_process_name__pidof_finds_the_core_as_corosync(lab):
     """pidof, pgrep and killall find a core that was started as corosync-core under upstream's name."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     for command in (["/usr/bin/pidof"], ["/usr/bin/pgrep", "-x"]):

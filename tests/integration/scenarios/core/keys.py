@@ -101,7 +101,7 @@ def test_core_keys_take_effect(lab):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("letters", ["op", "po", "oo"])
-def test_core_older_configuration(lab, letters):
+def test_core_older_configuration__joining_node_says_so_and_exits(lab, letters):
     """Node 1 has a lower config_version than the cluster that it joins. It says so and leaves."""
     cores = {i + 1: {"o": "ours", "p": "upstream"}[letter] for i, letter in enumerate(letters)}
     cluster = lab.cluster(nodes=2, device=False, cores=cores, start=False)

@@ -67,7 +67,7 @@ def _check_rate_limit(log, since_ns):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("core", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
-def test_core_log_phrases(lab, core):
+def test_core_log_phrases__match_upstreams(lab, core):
     """A start, packet loss, a clean stop and a crash, as the core logs them."""
     lab.core_flavour = core
     cluster = lab.cluster(nodes=3, device=False, token_ms=1000, wait_for_all=True, transport="udpu", start=False)

@@ -17,7 +17,7 @@ def _compare(lab, steps, **config):
 
 
 @pytest.mark.ci
-def test_core_options_two_node(lab):
+def test_core_options_two_node__behaves_like_upstream(lab):
     """two_node, which implies wait_for_all: a start alone, a crash, a partition, clean exits, a restart alone."""
     _compare(
         lab,
@@ -38,7 +38,7 @@ def test_core_options_two_node(lab):
     )
 
 
-def test_core_options_two_node_alone(lab):
+def test_core_options_two_node_alone__behaves_like_upstream_without_wait_for_all(lab):
     """two_node that does not wait for all; two_node switched off and on again by reload."""
     _compare(
         lab,
@@ -55,7 +55,7 @@ def test_core_options_two_node_alone(lab):
     )
 
 
-def test_core_options_wait_for_all(lab):
+def test_core_options_wait_for_all__behaves_like_upstream(lab):
     """wait_for_all: the first start, fewer than all after quorum was lost, a restart of all, a node that joins a
     quorate partition."""
     _compare(
@@ -78,7 +78,7 @@ def test_core_options_wait_for_all(lab):
     )
 
 
-def test_core_options_wait_for_all_cancelled(lab):
+def test_core_options_wait_for_all_cancelled__applies_again_after_quorum_is_lost(lab):
     """Waiting for all is cancelled by a key on one node; it begins again when quorum is lost."""
     _compare(
         lab,
@@ -101,7 +101,7 @@ def test_core_options_wait_for_all_cancelled(lab):
 _WINDOW = {"last_man_standing": 1, "last_man_standing_window": 3000}
 
 
-def test_core_options_last_man_standing(lab):
+def test_core_options_last_man_standing__expected_votes_follow_the_membership(lab):
     """last_man_standing: expected votes fall after the window, and rise when nodes return."""
     _compare(
         lab,
@@ -118,7 +118,7 @@ def test_core_options_last_man_standing(lab):
     )
 
 
-def test_core_options_last_man_standing_window(lab):
+def test_core_options_last_man_standing_window__delays_the_fall_of_expected_votes(lab):
     """last_man_standing: within the window expected votes do not change."""
     _compare(
         lab,
@@ -131,7 +131,7 @@ def test_core_options_last_man_standing_window(lab):
     )
 
 
-def test_core_options_last_man_standing_tie(lab):
+def test_core_options_last_man_standing_tie__last_node_keeps_quorum(lab):
     """last_man_standing with auto_tie_breaker and wait_for_all: down to the last one."""
     _compare(
         lab,
@@ -147,7 +147,7 @@ def test_core_options_last_man_standing_tie(lab):
     )
 
 
-def test_core_options_last_man_standing_votes(lab):
+def test_core_options_last_man_standing_votes__is_off_if_a_node_has_several_votes(lab):
     """last_man_standing is switched off where a node has more than one vote."""
     _compare(
         lab,
@@ -162,7 +162,7 @@ def test_core_options_last_man_standing_votes(lab):
     )
 
 
-def test_core_options_tie_breaker_lowest(lab):
+def test_core_options_tie_breaker_lowest__lowest_node_wins_an_even_split(lab):
     """auto_tie_breaker, lowest: an even split, less than half, the favourites crash."""
     _compare(
         lab,
@@ -179,7 +179,7 @@ def test_core_options_tie_breaker_lowest(lab):
     )
 
 
-def test_core_options_tie_breaker_highest(lab):
+def test_core_options_tie_breaker_highest__highest_node_wins_an_even_split(lab):
     """auto_tie_breaker, highest: two nodes, a partition, crashes, restarts alone."""
     _compare(
         lab,
@@ -197,7 +197,7 @@ def test_core_options_tie_breaker_highest(lab):
     )
 
 
-def test_core_options_tie_breaker_list(lab):
+def test_core_options_tie_breaker_list__first_listed_member_wins_an_even_split(lab):
     """auto_tie_breaker with a list of nodes: the first listed node that was present decides."""
     _compare(
         lab,
@@ -215,7 +215,7 @@ def test_core_options_tie_breaker_list(lab):
     )
 
 
-def test_core_options_tie_breaker_odd(lab):
+def test_core_options_tie_breaker_odd__is_off_with_an_odd_number_of_votes(lab):
     """auto_tie_breaker is switched off where the sum of the votes is odd."""
     _compare(
         lab,
@@ -229,7 +229,7 @@ def test_core_options_tie_breaker_odd(lab):
     )
 
 
-def test_core_options_tie_breaker_and_two_node(lab):
+def test_core_options_tie_breaker_and_two_node__two_node_is_switched_off(lab):
     """auto_tie_breaker switches two_node off."""
     _compare(
         lab,
@@ -248,7 +248,7 @@ def test_core_options_tie_breaker_and_two_node(lab):
     )
 
 
-def test_core_options_downscale(lab):
+def test_core_options_downscale__only_a_clean_shutdown_lowers_expected_votes(lab):
     """allow_downscale: a node that leaves cleanly is no longer expected, one that crashes is."""
     _compare(
         lab,
@@ -264,7 +264,7 @@ def test_core_options_downscale(lab):
     )
 
 
-def test_core_options_expected(lab):
+def test_core_options_expected__votes_set_at_run_time_act_as_with_upstream(lab):
     """Expected votes set at run time: too many, too few, fewer, more; they rise when nodes return."""
     _compare(
         lab,
@@ -282,7 +282,7 @@ def test_core_options_expected(lab):
     )
 
 
-def test_core_options_expected_configured(lab):
+def test_core_options_expected_configured__reload_lowers_expected_votes(lab):
     """expected_votes in the configuration: more than there are nodes, then as many, by reload."""
     _compare(
         lab,
@@ -297,7 +297,7 @@ def test_core_options_expected_configured(lab):
     )
 
 
-def test_core_options_expected_late(lab):
+def test_core_options_expected_late__staggered_reload_lowers_the_votes_on_all_nodes(lab):
     """expected_votes lowered by a reload that one node reads before the others: in the end all nodes have the lower
     value."""
     _compare(
@@ -312,7 +312,7 @@ def test_core_options_expected_late(lab):
     )
 
 
-def test_core_options_expected_too_few(lab):
+def test_core_options_expected_too_few__expected_votes_rise_as_nodes_join(lab):
     """expected_votes in the configuration, fewer than the nodes: they rise."""
     _compare(
         lab,
@@ -327,7 +327,7 @@ def test_core_options_expected_too_few(lab):
     )
 
 
-def test_core_options_expected_tracking(lab):
+def test_core_options_expected_tracking__expected_votes_never_fall(lab):
     """expected_votes_tracking: expected votes rise and never fall. (On disk: docs/spec/votequorum.md section 8.)"""
     _compare(
         lab,
@@ -344,7 +344,7 @@ def test_core_options_expected_tracking(lab):
     )
 
 
-def test_core_options_votes(lab):
+def test_core_options_votes__configured_votes_count_as_with_upstream(lab):
     """Votes in the configuration, also none; changed by reload."""
     _compare(
         lab,
@@ -362,7 +362,7 @@ def test_core_options_votes(lab):
     )
 
 
-def test_core_options_votes_set(lab):
+def test_core_options_votes_set__run_time_votes_last_until_a_restart(lab):
     """A node's votes set at run time, locally, remotely, and for no node; a node forgets them when it restarts."""
     _compare(
         lab,
@@ -379,7 +379,7 @@ def test_core_options_votes_set(lab):
     )
 
 
-def test_core_options_ends(lab):
+def test_core_options_ends__crashes_and_shutdowns_count_as_with_upstream(lab):
     """All ways to end: crash, SIGTERM, corosync-cfgtool -H and -k; and how the others see them."""
     _compare(
         lab,
@@ -396,7 +396,7 @@ def test_core_options_ends(lab):
     )
 
 
-def test_core_options_keys(lab):
+def test_core_options_keys__run_time_changes_act_as_with_upstream(lab):
     """Configuration that clients may change at run time, on one node."""
     _compare(
         lab,

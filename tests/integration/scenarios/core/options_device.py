@@ -21,7 +21,7 @@ def _compare(lab, steps, **config):
 
 
 @pytest.mark.ci
-def test_core_options_device_ffsplit(lab):
+def test_core_options_device_ffsplit__vote_counts_as_with_upstream(lab):
     """A partition, a device that stops polling, one that leaves cleanly and comes back, a node that crashes."""
     _compare(
         lab,
@@ -43,7 +43,7 @@ def test_core_options_device_ffsplit(lab):
     )
 
 
-def test_core_options_device_silent(lab):
+def test_core_options_device_silent__new_ring_waits_until_sync_timeout(lab):
     """If a device is silent while a ring forms, the nodes wait for it, until sync_timeout."""
     _compare(
         lab,
@@ -60,7 +60,7 @@ def test_core_options_device_silent(lab):
     )  # the wait ends 4.2 s after the partition; the arbiter votes after 9 to 16 s
 
 
-def test_core_options_device_lms(lab):
+def test_core_options_device_lms__last_node_keeps_quorum(lab):
     """A vote that counts as much as all other nodes: a part against one, the last one."""
     _compare(
         lab,
@@ -77,7 +77,7 @@ def test_core_options_device_lms(lab):
     )
 
 
-def test_core_options_device_own_votes(lab):
+def test_core_options_device_own_votes__default_to_one_less_than_the_nodes(lab):
     """Unless configured, the device has the votes of all nodes but one, expected from the start."""
     _compare(
         lab,
@@ -96,7 +96,7 @@ def test_core_options_device_own_votes(lab):
     )
 
 
-def test_core_options_device_node_votes(lab):
+def test_core_options_device_node_votes__unequal_votes_count_as_with_upstream(lab):
     """Nodes with more than one vote and a device."""
     _compare(
         lab,
@@ -112,7 +112,7 @@ def test_core_options_device_node_votes(lab):
     )
 
 
-def test_core_options_device_wait_for_all(lab):
+def test_core_options_device_wait_for_all__behaves_like_upstream(lab):
     """wait_for_all: the device's vote is one of them; the last node goes on with it; after a loss of quorum it waits
     for all."""
     _compare(
@@ -134,7 +134,7 @@ def test_core_options_device_wait_for_all(lab):
     )
 
 
-def test_core_options_device_master_wins(lab):
+def test_core_options_device_master_wins__node_has_quorum_through_its_peers_vote(lab):
     """Master wins: a node without the device's vote goes on beside one that has it, until that is lost."""
     _compare(
         lab,

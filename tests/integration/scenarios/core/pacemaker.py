@@ -84,7 +84,7 @@ def _stop(node, daemon):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_pacemaker(lab):
+def test_core_pacemaker__service_moves_from_a_dead_node_and_stops_without_quorum(lab):
     """Pacemaker elects, runs a service, moves it from a dead node, stops it without quorum."""
     cluster = lab.cluster(
         nodes=3,

@@ -46,7 +46,7 @@ def _pid(host):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_background(lab):
+def test_core_background__our_daemon_and_upstreams_lock_each_other_out(lab):
     """Starting and ending in the background; our core and upstream's keep each other out."""
     node = _cluster(lab, start=False).nodes[1]
     host, ours = node.host, program("corosync-core", "ours")
@@ -71,7 +71,7 @@ def test_core_background(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_faulty_configuration(lab):
+def test_core_faulty_configuration__is_reported_with_upstreams_exit_status(lab):
     """A refused configuration is reported on standard error, with the upstream exit status, in the foreground or not,
     and by -t."""
     node = _cluster(lab, start=False).nodes[1]
@@ -104,7 +104,7 @@ def test_core_faulty_configuration(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_help_and_version(lab):
+def test_core_help_and_version__every_program_accepts_both_options(lab):
     """Every daemon and every tool accepts --help and --version."""
     host = lab.host("n1", {"lan": 1})
     for name in UPSTREAM:
@@ -114,7 +114,7 @@ def test_core_help_and_version(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_names_late(lab):
+def test_core_names_late__startup_waits_for_the_name_service(lab):
     """The name service answers late at boot: the daemon waits for it. A name that does not exist ends the start."""
     node = _cluster(lab, start=False).nodes[1]
     ours, address = program("corosync-core", "ours"), lab.wires.address("lan", 1)
@@ -137,7 +137,7 @@ def test_core_names_late(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_loopback_name(lab):
+def test_core_loopback_name__causes_a_warning(lab):
     """This host's name is 127.0.1.1 in /etc/hosts: -t and the start warn about it."""
     cluster = _cluster(lab, "oo", start=False)
     node = cluster.nodes[1]
@@ -154,7 +154,7 @@ def test_core_loopback_name(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_logs(lab):
+def test_core_logs__follow_rotation_and_changed_settings(lab):
     """Log files of subsystems, SIGHUP after renaming them, and settings changed in the map."""
     cluster = _cluster(lab, start=False)
     node = cluster.nodes[1]
@@ -190,7 +190,7 @@ def test_core_logs(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_access(lab):
+def test_core_access__only_root_and_admitted_users_may_connect(lab):
     """Who may connect: nobody but root, then a group by a key, then a user by a file and a reload."""
     node = _cluster(lab).nodes[1]
     nobody = ["/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
@@ -213,7 +213,7 @@ def test_core_access(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_clients_die(lab):
+def test_core_clients_die__no_descriptors_or_buffers_are_left(lab):
     """Clients that are killed leave nothing behind."""
     node = _cluster(lab).nodes[1]
     before = len(os.listdir(f"/proc/{node.corosync.pid}/fd"))
@@ -234,7 +234,7 @@ def test_core_clients_die(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_client_stopped(lab):
+def test_core_client_stopped__delays_nobody_and_catches_up_later(lab):
     """A stopped client holds up nobody else, and gets everything it has missed when it continues."""
     cluster = _cluster(lab)
     groups = Groups(cluster)
@@ -257,7 +257,7 @@ def test_core_client_stopped(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_rolling_replacement(lab):
+def test_core_rolling_replacement__majority_keeps_quorum_throughout(lab):
     """Three upstream daemons are replaced by ours one by one, and back: two of three always have quorum."""
     cluster = _cluster(lab, "ppp")
     for flavour in ("ours", "upstream"):

@@ -72,7 +72,7 @@ def _refused(cluster, old, new, *words):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_reload_refused_by_libknet(lab):
+def test_core_reload_refused_by_libknet__changes_nothing(lab):
     """Ping timers and a cipher that libknet refuses, and a log file that cannot be opened: the reload fails with the
     reason, no key changes, and no node notices."""
     cluster = lab.cluster(nodes=2, device=False, links=2, token_ms=1000, cores={1: "ours", 2: "ours"}, start=False)
@@ -103,7 +103,7 @@ def test_core_reload_refused_by_libknet(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_reload_compression(lab):
+def test_core_reload_compression__removal_waits_for_the_next_start(lab):
     """A reload that removes compression would crash libknet, so the change waits for the next start."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, totem={"knet_compression_model": "zstd"})
     node, groups, start = cluster.nodes[1], Groups(cluster), now_ns()
@@ -117,7 +117,7 @@ def test_core_reload_compression(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_reload_two_node_and_device(lab):
+def test_core_reload_two_node_and_device__combination_is_refused(lab):
     """A quorum device is added while two_node is still set: refused, with the remedy. With the device, a split has one
     quorate partition."""
     lab.device_flavour = "ours"
@@ -155,7 +155,7 @@ def test_core_reload_two_node_and_device(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_reload_running_member(lab):
+def test_core_reload_running_member__cannot_be_renumbered_or_removed(lab):
     """A file that renumbers or removes node 2, which must refuse it, is refused by node 1 too, until node 2 is
     stopped."""
     lab.device_flavour = "ours"
@@ -175,7 +175,7 @@ def test_core_reload_running_member(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_reload_silent_names(lab):
+def test_core_reload_silent_names__dead_name_server_does_not_block_the_ring(lab):
     """The name server is silent: a reload keeps the addresses of known names, refuses new names, and does not hold up
     the ring."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, totem={"token": 8000}, start=False)

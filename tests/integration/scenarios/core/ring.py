@@ -82,7 +82,7 @@ def _tools_agree(cluster):
         ("poo", "crypto"),
     ],
 )
-def test_core_life(lab, letters, transport):
+def test_core_life__every_membership_is_reported_once_and_in_order(lab, letters, transport):
     """Three cores boot one after the other, last first. Then come a partition, its healing, kill -9, a restart and a
     clean stop. Every membership is reported once and in order."""
     cluster = _cluster(lab, letters, transport, start=False)
@@ -128,25 +128,25 @@ def _all_at_once(lab, letters, transport):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_five_ours_knet(lab):
+def test_core_five_ours_knet__simultaneous_boots_form_one_ring(lab):
     """Five of our cores boot at once, die at once and boot again."""
     _all_at_once(lab, "ooooo", "knet")
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_five_mixed_knet(lab):
+def test_core_five_mixed_knet__simultaneous_boots_form_one_ring(lab):
     """Five cores, ours and upstream in turn, boot at once, die at once and boot again."""
     _all_at_once(lab, "opopo", "knet")
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_five_mixed_udpu(lab):
+def test_core_five_mixed_udpu__simultaneous_boots_form_one_ring(lab):
     """The same over udpu."""
     _all_at_once(lab, "popop", "udpu")
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_alone(lab):
+def test_core_alone__serves_upstreams_tools_and_exits_cleanly(lab):
     """A lone core of ours serves every upstream tool and exits cleanly."""
     cluster = _cluster(lab, "o", "knet")
     host = cluster.nodes[1].host
@@ -165,7 +165,7 @@ def test_core_alone(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_killed_by_order(lab):
+def test_core_killed_by_order__exits_when_another_node_tells_it_to(lab):
     """Our node ends when another node tells it to, like upstream's."""
     cluster = _cluster(lab, "op", "knet", quorum={"two_node": 1})
     cluster.nodes[2].host.run(["/usr/sbin/corosync-cfgtool", "-k", "1"], ok=True)
@@ -178,7 +178,7 @@ def test_core_killed_by_order(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_reload_token(lab):
+def test_core_reload_token__new_timeout_reaches_all_nodes_and_the_ring_survives(lab):
     """A reload requested on an upstream node reaches ours, and the ring goes on."""
     cluster = _cluster(lab, "op", "knet", token_ms=1000, quorum={"two_node": 1})
     for node in cluster.nodes.values():
@@ -217,7 +217,7 @@ def _expected(node):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_shrink_by_half(lab):
+def test_core_shrink_by_half__remaining_nodes_keep_quorum(lab):
     """A reload removes two of four running nodes from the node list: the other two stay quorate."""
     cluster = _cluster(lab, "oooo", "knet")
     assert _take_out(cluster, (3, 4)).status == 0, "status of the reload"
@@ -229,7 +229,7 @@ def test_core_shrink_by_half(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_shrink_by_more(lab):
+def test_core_shrink_by_more__removing_a_majority_causes_no_split_brain(lab):
     """A reload removes three of five running nodes from the node list: both parts are never quorate. The three could go
     on without the other two, which wait until told otherwise."""
     cluster = _cluster(lab, "ooooo", "knet")
@@ -251,7 +251,7 @@ def test_core_shrink_by_more(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_damaged_state(lab):
+def test_core_damaged_state__node_replaces_its_ringid_file_and_joins(lab):
     """A node with a damaged ringid file says so, replaces the file and joins the ring. The damage is eight bytes of
     garbage in place of the ring's number, or a truncated file."""
     cluster = _cluster(lab, "ooo", "knet", start=False)
@@ -271,7 +271,7 @@ def test_core_damaged_state(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_paused_long_token(lab):
+def test_core_paused_long_token__ring_resumes_without_waiting_for_a_retransmit(lab):
     """A core is paused until its knet links are down. When it resumes, the ring goes on without waiting for
     token_retransmit. The token is repeated only every 71 s here, which is longer than `settle` waits."""
     pings = {"linknumber": 0, "knet_ping_interval": 200, "knet_ping_timeout": 1000}

@@ -105,7 +105,7 @@ def _act(cluster, flavour):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_shutdown_votes(lab):
+def test_core_shutdown_votes__clients_can_veto_as_with_upstream(lab):
     """Clients of libcfg object to a shutdown, agree, keep silent or are not asked: our core decides and answers as
     upstream's, and ends with status 0."""
     cluster = lab.cluster(nodes=1, device=False, start=False)

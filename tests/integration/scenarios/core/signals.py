@@ -89,7 +89,7 @@ def _check_clean_stops(lab, cluster):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_signals_upstream(lab):
+def test_core_signals_upstream__daemons_handle_exactly_the_listed_signals(lab):
     """The table of signals is true and complete for upstream's three daemons."""
     lab.safety_demanded = False
     cluster, daemons = _start(lab, "upstream")
@@ -104,7 +104,7 @@ def test_core_signals_upstream(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_signals_ours(lab):
+def test_core_signals_ours__daemons_survive_the_same_signals_as_upstreams(lab):
     """Our daemons, quorate serve and all their helpers survive those signals, and the cluster keeps its quorum. The
     core logs its state after SIGUSR2, which sos sends. The same signals as upstream's stop the daemons cleanly."""
     cluster, daemons = _start(lab, "ours")

@@ -95,7 +95,7 @@ def _check_tools_refuse(node):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_impostor(lab):
+def test_core_impostor__clients_refuse_a_core_that_is_not_root(lab):
     """An unprivileged user runs a core while root's is down. The device, quorate and the tools refuse it, and
     root's core reports who has its sockets. Once the impostor is gone, everything works."""
     _, cluster = our_cluster(lab, start=False, heuristics=_HEURISTICS)
@@ -117,7 +117,7 @@ def test_core_impostor(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_socket_ipc(lab):
+def test_core_socket_ipc__our_clients_accept_upstreams_core_in_socket_mode(lab):
     """The check of the core's uid accepts an upstream core with qb_ipc_type: socket."""
     arbiter, cluster = our_cluster(lab, start=False, cores={1: "upstream"})
     arbiter.know_all()
@@ -131,7 +131,7 @@ def test_core_socket_ipc(lab):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("core", ["ours", "upstream"])
-def test_core_filesystem_sockets(lab, core):
+def test_core_filesystem_sockets__clients_work_even_after_a_crash(lab, core):
     """With libqb's force-filesystem-sockets, the core, the device, the tools and quorate work, also after SIGKILL has
     left stale sockets. Another user cannot take the sockets if only root can write to their directory. If everyone can,
     the check of the core's uid refuses that user's core."""

@@ -73,7 +73,7 @@ def _differences(host, commands, prefix=()):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_tool_errors(lab):
+def test_core_tool_errors__match_upstreams(lab):
     """While the daemons are down, and for a user without access, our tools report the same errors as upstream's and
     exit with the same status. On a terminal, a hint follows the sentence that pcs reads."""
     arbiter, cluster = our_cluster(lab, start=False)

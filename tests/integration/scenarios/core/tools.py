@@ -274,7 +274,7 @@ def _shut_down(node, flavour):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("core", ["upstream", "ours"])
-def test_core_tools(lab, core):
+def test_core_tools__print_the_same_as_upstreams_in_every_state(lab, core):
     """Our tools and upstream's say the same: quorate or not, with and without a device's vote, while the core
     synchronises, and where no core runs."""
     lab.device_flavour = "upstream"  # which holds up the synchronisation for as long as its heuristics run
@@ -350,7 +350,7 @@ def _end_nodes(cluster, flavour):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("core", ["upstream", pytest.param("ours", marks=pytest.mark.ci)])
-def test_core_tools_end_nodes(lab, core):
+def test_core_tools_end_nodes__kill_and_shutdown_work_as_with_upstreams_tool(lab, core):
     """corosync-cfgtool -k, -H and -H --force do the same as the upstream tool."""
     cluster = lab.cluster(start=False, device=False, cores={1: core, 2: core})
     upstream, ours = (_end_nodes(cluster, flavour) for flavour in ("upstream", "ours"))

@@ -273,7 +273,7 @@ def _differences(upstream, ours):
         pytest.param("knet", 2, {"crypto_cipher": "aes256", "crypto_hash": "sha256", "key": "k" * 128}, id="links"),
     ],
 )
-def test_core_twins(lab, transport, links, totem):
+def test_core_twins__tools_say_the_same_about_our_core_and_upstreams(lab, transport, links, totem):
     """The upstream tools say the same about our core and upstream's: every query, a node that dies and returns, votes,
     reloads, and both ways to end."""
     cluster = lab.cluster(nodes=2, device=False, token_ms=1000, transport=transport, totem=totem, start=False)

@@ -99,7 +99,7 @@ def test_core_watchdog_follows_token(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_hung_storage(lab):
+def test_core_hung_storage__clients_still_learn_that_quorum_is_lost(lab):
     """The log's storage hangs during a rotation, so the core cannot finish exiting. Its clients still learn
     that it is no longer quorate, without help from systemd."""
     assert os.path.exists("/dev/fuse"), "this machine has no /dev/fuse"

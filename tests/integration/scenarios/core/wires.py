@@ -63,7 +63,7 @@ _KINDS = {
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("letters", ["opo", "pop"])
 @pytest.mark.parametrize("transport, options", _KINDS.values(), ids=list(_KINDS))
-def test_core_wires(lab, letters, transport, options):
+def test_core_wires__mixed_ring_survives_a_partition_and_a_restart(lab, letters, transport, options):
     """Our cores and upstream's form a ring. It is partitioned and heals, and one of its nodes restarts."""
     cluster = _cluster(lab, letters, transport, **options)
     cluster.partition([1], [2, 3])
@@ -106,26 +106,26 @@ def _two_links(lab, letters, **totem):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("letters", [pytest.param("oop", marks=pytest.mark.ci), "pop"])
-def test_core_links(lab, letters):
+def test_core_links__ring_survives_the_loss_of_either_link(lab, letters):
     """Of two encrypted links, one may fail, and then the other, unnoticed by the ring."""
     _two_links(lab, letters, **_CRYPTO)
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_links_active(lab):
+def test_core_links_active__ring_survives_the_loss_of_either_link(lab):
     """The same with both links in use at once, unencrypted."""
     _two_links(lab, "opo", link_mode="active")
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_links_rr(lab):
+def test_core_links_rr__ring_survives_the_loss_of_either_link(lab):
     """The same with the links in use in turn."""
     _two_links(lab, "opo", link_mode="rr", **_CRYPTO)
 
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("transport", ["udpu", "udp", "knet"])
-def test_core_interface(lab, transport):
+def test_core_interface__node_rejoins_when_its_interface_comes_back(lab, transport):
     """The interface of a node with our core goes down and comes back."""
     cluster = _cluster(lab, "opo", transport)
     host = cluster.nodes[1].host
@@ -153,7 +153,7 @@ def test_core_interface(lab, transport):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_links_alone(lab):
+def test_core_links_alone__single_node_shows_all_its_links(lab):
     """The only node of a cluster shows all its links."""
     node = _cluster(lab, "o", "knet", links=2).nodes[1]
     told = node.host.run(["/usr/sbin/corosync-cfgtool", "-s"], ok=True).out
@@ -161,7 +161,7 @@ def test_core_links_alone(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_other_key(lab):
+def test_core_other_key__node_cannot_join_the_ring(lab):
     """A node with another key, or with none, neither joins the ring nor fills the log."""
     cluster = _cluster(lab, "oooo", "knet", start=False, totem=_CRYPTO)
     one, _, three, four = cluster.nodes.values()
@@ -185,7 +185,7 @@ def test_core_other_key(lab):
 
 @pytest.mark.sanitized
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_unreadable(lab):
+def test_core_unreadable__encryption_hides_the_tokens_on_the_network(lab):
     """The ring's datagrams can be read on the network without encryption, but not with it."""
 
     def is_readable(totem):
@@ -208,7 +208,7 @@ def test_core_unreadable(lab):
 
 @pytest.mark.sanitized
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_garbage_during_changes(lab):
+def test_core_garbage_during_changes__reload_and_shutdown_still_work(lab):
     """While libknet logs the traffic of a misconfigured host, the core can still add a link and stop."""
     cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
     node = cluster.nodes[1]
@@ -228,7 +228,7 @@ def test_core_garbage_during_changes(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_unsendable_node(lab):
+def test_core_unsendable_node__enobufs_for_one_peer_costs_the_others_no_quorum(lab):
     """The kernel refuses all packets for a lost node with ENOBUFS: the other two keep their quorum."""
     cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
     node, start = cluster.nodes[1], now_ns()
@@ -244,7 +244,7 @@ def test_core_unsendable_node(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_unsendable_probe(lab):
+def test_core_unsendable_probe__path_mtu_is_found_despite_enobufs(lab):
     """The kernel refuses libknet's largest probes with ENOBUFS, as in a container whose MTU is larger than its host's:
     the core does not hang, and finds the path's MTU."""
     cluster = _cluster(lab, "oo", "knet", start=False)
@@ -258,7 +258,7 @@ def test_core_unsendable_probe(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_short_queue(lab):
+def test_core_short_queue__all_messages_pass_a_slow_interface(lab):
     """The queue of a slow interface is shorter than a datagram: libknet waits for room, and all messages arrive."""
     cluster = _cluster(lab, "oo", "knet", totem={"netmtu": 65000})
     node, groups, start = cluster.nodes[1], Groups(cluster), now_ns()
@@ -272,7 +272,7 @@ def test_core_short_queue(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_garbage_named(lab):
+def test_core_garbage_named__log_names_the_sender_of_a_bad_datagram(lab):
     """The log names the sender of a datagram that is not a message of the ring."""
     cluster = _cluster(lab, "oo", "udpu", start=False)
     node = cluster.nodes[1]
@@ -294,7 +294,7 @@ def test_core_garbage_named(lab):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("letters", ["ooo", pytest.param("opo", marks=pytest.mark.ci), "pop"])
-def test_core_key_change(lab, letters):
+def test_core_key_change__running_cluster_switches_to_the_new_key(lab, letters):
     """A running cluster gets a new key, twice. Among our cores no node notices. An upstream node forgets the old key
     before the others are sure to have stopped using it, so a slow node may be lost for a moment."""
     cluster = _cluster(lab, letters, "knet", totem=_CRYPTO)
@@ -320,7 +320,7 @@ def test_core_key_change(lab, letters):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_key_unused(lab):
+def test_core_key_unused__is_erased_when_encryption_is_switched_off(lab):
     """A key that one node has loaded but never used is erased when encryption is switched off. A reload names the nodes
     that it does not reach."""
     cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
@@ -353,7 +353,7 @@ def test_core_key_unused(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_key_taken_back(lab):
+def test_core_key_taken_back__node_no_longer_claims_to_have_it(lab):
     """One node loads a new key, and then its old one again. In the next change it neither claims to have the new key
     nor logs that the old one is discarded."""
     cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
@@ -375,7 +375,7 @@ def test_core_key_taken_back(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_key_refused_reload(lab):
+def test_core_key_refused_reload__all_nodes_still_switch_together(lab):
     """The node that has a new key first refuses the reload that brings it to the others: all switch together."""
     cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
     one, two, three = cluster.nodes.values()
@@ -393,7 +393,7 @@ def test_core_key_refused_reload(lab):
 
 @pytest.mark.mixes(*OUR_CORE)
 @pytest.mark.parametrize("transport, letters", [("udpu", "opp"), ("knet", "opp")])
-def test_core_node_added(lab, transport, letters):
+def test_core_node_added__reloads_add_and_remove_a_third_node(lab, transport, letters):
     """Reloads add a third node to a running cluster of two, and remove it again."""
     cluster = _cluster(lab, letters, transport, start=False)
     full = cluster.nodes[1].host.path("etc", "corosync.conf").read_text(encoding="ascii")
@@ -432,7 +432,7 @@ def test_core_node_added(lab, transport, letters):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_plain_text_taken_back(lab):
+def test_core_plain_text_taken_back__node_accepts_only_encrypted_traffic(lab):
     """One node reads a file without encryption by mistake, and then the right one again: it accepts no plain text."""
     cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
     one, two = cluster.nodes.values()
@@ -456,7 +456,7 @@ def test_core_plain_text_taken_back(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_stuck_in_split(lab):
+def test_core_stuck_in_split__loser_gives_up_quorum_before_the_vote_moves(lab):
     """Packet loss keeps the losing partition from finishing its synchronisation: it loses its quorum before the other
     partition gets the vote."""
     lab.arbiter()
@@ -487,7 +487,7 @@ def test_core_stuck_in_split(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_core_not_encrypted(lab):
+def test_core_not_encrypted__causes_a_warning_at_startup(lab):
     """The core warns at its start if the ring has no key, and only then."""
     cluster = _cluster(lab, "o", "knet")
     node = cluster.nodes[1]

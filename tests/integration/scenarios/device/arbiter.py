@@ -33,7 +33,7 @@ _REFUSING = "10.2.0.2"
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_arbiter_restarted(lab):
+def test_device_arbiter_restarted__holder_keeps_quorum(lab):
     """The arbiter is killed and comes back, twice, while one node depends on its vote: quorum is never lost."""
     arbiter, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
@@ -74,7 +74,7 @@ def test_device_last_node_rides_out_restart(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_arbiter_refusing(lab):
+def test_device_arbiter_refusing__vote_ends_with_the_lease_and_returns_later(lab):
     """The arbiter is stopped (connections are refused) while one node depends on its vote: the vote ends with the
     lease, and is back soon after the arbiter."""
     arbiter, cluster = our_cluster(lab)
@@ -95,7 +95,7 @@ def test_device_arbiter_refusing(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_no_route(lab):
+def test_device_no_route__vote_moves_when_the_lease_ends(lab):
     """The holder's host reports "no route" to the arbiter instead of silence: as with silence, the vote moves with the
     lease."""
     arbiter, cluster = our_cluster(lab)
@@ -112,7 +112,7 @@ def test_device_no_route(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_arbiter_by_two_networks(lab):
+def test_device_arbiter_by_two_networks__loss_of_either_costs_no_quorum(lab):
     """The arbiter's name has an address in each of two networks. One after the other falls silent, twice, while one
     node depends on the arbiter's vote: the device switches to the other address before the lease ends, and quorum is
     never lost."""
@@ -145,7 +145,7 @@ def test_device_arbiter_by_two_networks(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("arbiter_flavour", ["ours", "upstream"])
-def test_device_arbiter_frozen(lab, arbiter_flavour):
+def test_device_arbiter_frozen__nobody_has_the_vote_until_it_resumes(lab, arbiter_flavour):
     """SIGSTOP of the arbiter for more than the lease: nobody has the vote until it continues, after which one node has.
     (For less: frozen_arbiter_briefly.)"""
     arbiter, cluster = our_cluster(lab, arbiter_flavour)
@@ -212,7 +212,7 @@ def _name_fails(lab, how, words):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_name_server_silent(lab):
+def test_device_name_server_silent__last_known_address_is_used(lab):
     """The name server for the arbiter's name falls silent: a connected device is not affected; one that reconnects uses
     the last known address and keeps the vote; without the arbiter the vote ends with the lease, votequorum gets NO in
     time, status says why, and all is well when the name resolves again."""
@@ -220,7 +220,7 @@ def test_device_name_server_silent(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_name_unknown(lab):
+def test_device_name_unknown__last_known_address_is_used(lab):
     """The same with a name server that says there is no such name."""
     _name_fails(lab, "unknown", "name cannot be resolved")
 
@@ -234,7 +234,7 @@ def test_device_name_unknown(lab):
         pytest.param("nobody.invalid", id="unknown"),
     ],
 )
-def test_device_second_host(lab, first):
+def test_device_second_host__is_used_when_the_first_fails(lab, first):
     """With "host: a,b", the first host fails. The second is used, again after its restart, and the node that depends on
     its vote keeps quorum."""
     arbiter, cluster = our_cluster(lab, host=f"{first}, {_NAME}")
@@ -250,7 +250,7 @@ def test_device_second_host(lab, first):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("arbiter_flavour", ["ours", "upstream"])
-def test_device_orderly_stop(lab, arbiter_flavour):
+def test_device_orderly_stop__vote_moves_at_once(lab, arbiter_flavour):
     """Two nodes are split, and the holder's device is stopped. It casts NO and then shuts down cleanly, so the rival
     has the vote at once."""
     arbiter, cluster = our_cluster(lab, arbiter_flavour)
@@ -276,7 +276,7 @@ def test_device_orderly_stop(lab, arbiter_flavour):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_never_reached(lab):
+def test_device_never_reached__says_why_and_connects_when_the_arbiter_appears(lab):
     """There is no arbiter from the start: nodes become quorate without it if they have enough votes, and the device
     says why it has no vote; when the arbiter appears, it is used within seconds."""
     lab.device_flavour = "ours"
@@ -295,7 +295,7 @@ def test_device_never_reached(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_upstream_short_sync_timeout(lab):
+def test_device_upstream_short_sync_timeout__arbiter_names_the_value_to_set(lab):
     """Upstream devices with our arbiter: a node dies, and the other's votequorum gives up waiting for its device before
     the dead node's vote has ended. The arbiter says so in log and status, with the value to set; quorum comes back."""
     lab.device_flavour = "upstream"

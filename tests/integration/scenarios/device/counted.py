@@ -39,7 +39,7 @@ def _restart_in_ring_change(cluster, node, members):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("algorithm", [pytest.param("ffsplit", marks=pytest.mark.ci), "lms"])
-def test_device_restarted_in_ring_change(lab, algorithm):
+def test_device_restarted_in_ring_change__vote_counts_again(lab, algorithm):
     """Four nodes with upstream corosync, which delivers the old device's unregistration after the new device's
     registration. The vote counts again, and the node survives the next failure."""
     lab.core_flavour = "upstream"
@@ -52,7 +52,7 @@ def test_device_restarted_in_ring_change(lab, algorithm):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_restarted_behind_full_queue(lab):
+def test_device_restarted_behind_full_queue__registers_again(lab):
     """The old device's last messages wait behind those of a busy application while the new device starts. Upstream
     corosync would never answer a registration that it delivers after them."""
     lab.core_flavour = "upstream"
@@ -81,7 +81,7 @@ def test_device_restarted_behind_full_queue(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_restarted_in_ring_change_alone(lab):
+def test_device_restarted_in_ring_change_alone__gets_the_vote_later(lab):
     """The same on a node that ends up alone, where upstream corosync also forgets the device's name. The device blames
     no other device, and gets the vote when the other node fails."""
     lab.core_flavour = "upstream"
@@ -97,7 +97,7 @@ def test_device_restarted_in_ring_change_alone(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("core", ["ours", "upstream"])
-def test_device_unregistered(lab, core):
+def test_device_unregistered__warns_and_registers_again(lab, core):
     """The device is unregistered behind its back (corosync-quorumtool -f): it warns and registers again. A device with
     another name is refused, and told which one is in its way."""
     lab.core_flavour = core
@@ -117,7 +117,7 @@ def test_device_unregistered(lab, core):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("core", ["ours", "upstream"])
-def test_device_without_votes(lab, core):
+def test_device_without_votes__tool_stops_claiming_the_vote(lab, core):
     """A reload removes the device section while the device runs: its tool stops saying that the node has the vote,
     until the section is back."""
     lab.core_flavour = core
@@ -135,7 +135,7 @@ def test_device_without_votes(lab, core):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("core", ["ours", "upstream"])
-def test_device_unequal_votes(lab, core):
+def test_device_unequal_votes__are_an_error_under_ffsplit(lab, core):
     """Under ffsplit a node gets more than one vote. A running device logs an error, and one that starts exits; both
     name the node."""
     lab.core_flavour = core

@@ -98,7 +98,7 @@ def _make_writable(node):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("core", ["ours", "upstream"])
-def test_device_election_node_leaves(lab, core):
+def test_device_election_node_leaves__other_node_keeps_quorum_without_the_arbiter(lab, core):
     """The arbiter is gone. Each node is shut down in turn, then the one that has promised crashes: the other never
     loses quorum. The election ends when the arbiter is back."""
     arbiter, cluster = _cluster(lab, cores={1: core, 2: core})
@@ -119,7 +119,7 @@ def test_device_election_node_leaves(lab, core):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("core", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
-def test_device_election_partition(lab, core):
+def test_device_election_partition__node_that_has_promised_gets_no_quorum(lab, core):
     """The LAN is partitioned after an election, and only the node that has promised reaches the arbiter. It has no
     quorum, even while its device is stopped, and after a restart."""
     _, cluster = _cluster(lab, cores={1: core, 2: core}, tie_breaker="highest")
@@ -145,7 +145,7 @@ def test_device_election_partition(lab, core):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_election_override(lab):
+def test_device_election_override__survivor_waits_until_the_elected_node_is_confirmed_off(lab):
     """The elected node crashes. The other one has no quorum, even with the arbiter, until an administrator confirms
     that the elected node is off. An override that cannot be written to disk is reported as failed."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
@@ -178,7 +178,7 @@ def test_device_election_override(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_election_after_extended_lease(lab):
+def test_device_election_after_extended_lease__old_lease_does_not_cost_quorum(lab):
     """Node 2 holds an endless extended lease when node 1 returns, and is elected instead. It is shut down, and the
     arbiter comes back with its record of that lease: node 1 keeps quorum."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
@@ -199,7 +199,7 @@ def test_device_election_after_extended_lease(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_election_bad_disk(lab):
+def test_device_election_bad_disk__unwritten_promise_elects_nobody(lab):
     """A promise that cannot be written elects nobody. A damaged file counts as a promise until the other node releases
     it."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
@@ -225,7 +225,7 @@ def test_device_election_bad_disk(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_election_setting(lab):
+def test_device_election_setting__follows_reloads_and_survives_restarts(lab):
     """The setting changes by reload, and the helper process and a core are restarted under the running device."""
     arbiter, cluster = _cluster(lab, start=False, cores=_MIXED)
     first, second = cluster.nodes[1], cluster.nodes[2]
@@ -249,7 +249,7 @@ def test_device_election_setting(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_election_beside_upstream_device(lab):
+def test_device_election_beside_upstream_device__ends_when_that_device_votes(lab):
     """The node that has promised is given upstream's device. The election ends when that casts the arbiter's vote."""
     _, cluster = _cluster(lab)
     cluster.block_arbiter(1)

@@ -103,7 +103,7 @@ def _check_rival_waits(cluster, cut_ns):
         ("lost", "2nodelms"),
     ],
 )
-def test_device_extended_disk(lab, disk, algorithm):
+def test_device_extended_disk__rebooted_arbiter_waits_for_the_lease_even_without_its_record(lab, disk, algorithm):
     """The survivor is cut off from everything. The arbiter reboots with its disk, without it or with a damaged record,
     and the other node boots. The survivor keeps quorum until its extended lease ends. The other node gets the vote
     after that, and not before."""
@@ -127,7 +127,7 @@ def test_device_extended_disk(lab, disk, algorithm):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_extended_several_arbiters(lab):
+def test_device_extended_several_arbiters__lease_survives_a_takeover(lab):
     """With arbiters on etcd, the survivor keeps quorum through a takeover, and while all arbiters are away. Then it is
     cut off and the arbiters boot: they know its lease from etcd, and make the other node wait."""
     group = Group(lab, members=1).start()
@@ -152,7 +152,7 @@ def test_device_extended_several_arbiters(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("core", ["ours", "upstream"])
-def test_device_extended_ends_in_pause(lab, core):
+def test_device_extended_ends_in_pause__resumed_node_gives_up_quorum_at_once(lab, core):
     """The survivor's VM is paused until its extended lease has ended and the other node has the vote. When it resumes,
     still cut off, it gives up its quorum at once."""
     lab.core_flavour = core
@@ -186,7 +186,7 @@ def _check_override_refused(arbiter, words, *options):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_extended_confirm_off(lab):
+def test_device_extended_confirm_off__ends_the_wait_for_a_crashed_holder(lab):
     """With `always`, the other node waits for a crashed survivor, also across a reboot of the arbiter, until an
     administrator confirms that the survivor is off. That is refused while the node is connected or in the ring, and
     without --yes or a terminal.
@@ -231,7 +231,7 @@ def _mount_read_only(host, directory):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_extended_unwritable(lab):
+def test_device_extended_unwritable__read_only_disks_are_reported_and_voting_continues(lab):
     """The arbiter's disk is read-only, and so is a node's. Log and status name each problem, and voting is not
     affected. Once both are repaired, the nodes agree on an extended lease without a restart. If the arbiter's disk
     fails after that, it offers none.
@@ -268,7 +268,7 @@ def test_device_extended_unwritable(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_extended_setting(lab):
+def test_device_extended_setting__bad_value_is_refused_and_zero_disables_the_lease(lab):
     """A bad value of without_arbiter is refused with the valid ones, in a reload and at the start. With 0 there is no
     extended lease."""
     valid = "it must be 0 (off), a number of seconds up to 86400, or always"
@@ -296,7 +296,7 @@ def test_device_extended_setting(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_extended_beside_upstream_device(lab):
+def test_device_extended_beside_upstream_device__lease_is_not_extended(lab):
     """One node's device is replaced by upstream's, which knows of no agreement. Status says so, and the other node gets
     no extended lease when it is left alone."""
     arbiter, cluster = _cluster(lab, 60)
@@ -312,7 +312,7 @@ def test_device_extended_beside_upstream_device(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_extended_upstream_arbiter(lab):
+def test_device_extended_upstream_arbiter__lease_is_not_extended(lab):
     """The arbiter is replaced by upstream's. Status says so, and the node that is left alone has only the ordinary
     lease."""
     arbiter, cluster = _cluster(lab, 60)
@@ -324,7 +324,7 @@ def test_device_extended_upstream_arbiter(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_extended_corosync_dies_slowly(lab):
+def test_device_extended_corosync_dies_slowly__other_node_waits_only_seconds(lab):
     """The holder's corosync stalls, and dies only after its device has left the arbiter. The other node waits
     seconds."""
     _, cluster = _cluster(lab, 300)

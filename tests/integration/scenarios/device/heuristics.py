@@ -76,7 +76,7 @@ def _none_survive(cluster):
         pytest.param("/etc/corosync/forks", "did not finish in time", id="fork"),
     ],
 )
-def test_device_heuristics_misbehave(lab, command, words):
+def test_device_heuristics_misbehave__each_run_fails_in_time_and_leaves_nothing(lab, command, words):
     """Heuristics hang, fail, do not exist, print for ever, or fork grandchildren in sessions of their own. Each run
     fails in time and the log says why. Votes are not affected, memory and log stay small, and no process is left."""
     cluster = _begin(lab, {"exec_good": "/usr/bin/true", "exec_bad": command})
@@ -100,7 +100,7 @@ def test_device_heuristics_misbehave(lab, command, words):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_heuristics_leave(lab):
+def test_device_heuristics_leave__leftover_daemons_are_killed(lab):
     """A command that passes but leaves daemons behind: they are gone after the run."""
     cluster = _begin(lab, {"exec_brief": "/etc/corosync/brief"})
     cluster.start()
@@ -114,7 +114,7 @@ def test_device_heuristics_leave(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("arbiter", ["ours", "upstream"])
-def test_device_heuristics_slow_split(lab, arbiter):
+def test_device_heuristics_slow_split__node_whose_heuristics_hang_loses(lab, arbiter):
     """Heuristics hang on the favourite when the LAN is partitioned: they fail after their sync_timeout, the other node
     wins, well within votequorum's own wait."""
     cluster = _begin(lab, {"exec_flag": "/etc/corosync/flag"}, arbiter=arbiter)
@@ -133,7 +133,7 @@ def test_device_heuristics_slow_split(lab, arbiter):
 
 
 @pytest.mark.mixes(ALL_OURS, QUICK_START)  # upstream's two cores spin at real-time priority while they wait
-def test_device_heuristics_slow_winner(lab):
+def test_device_heuristics_slow_winner__late_pass_beats_an_early_failure(lab):
     """A split at default timeouts. The favourite's heuristic fails at once, and the other node's passes after 10 s."""
     _, cluster = our_cluster(lab, start=False, heuristics={"mode": "sync", "exec_flag": "/etc/corosync/flag"})
     _script(cluster, "flag", "#!/bin/sh\nexit 0\n")
@@ -150,7 +150,7 @@ def test_device_heuristics_slow_winner(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_heuristics_worker(lab):
+def test_device_heuristics_worker__is_replaced_when_killed_or_frozen(lab):
     """The worker is killed, then stopped for good (SIGSTOP): another takes over, the device keeps running, results keep
     coming. (A run in progress fails, which may cost the node the vote in a split: not shown here.)"""
     cluster = _begin(lab, {"exec_good": "/usr/bin/test -e /etc/corosync/corosync.conf"})
@@ -174,7 +174,7 @@ def test_device_heuristics_worker(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_heuristics_device_killed(lab):
+def test_device_heuristics_device_killed__worker_and_commands_die_too(lab):
     """The device is killed while commands hang: worker and commands die with it."""
     cluster = _begin(lab, {"exec_bad": "/etc/corosync/forks"})
     cluster.start()

@@ -14,7 +14,7 @@ _SLACK_MS = 1500
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("arbiter", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
-def test_device_node_killed(lab, arbiter):
+def test_device_node_killed__survivor_has_quorum_within_seconds(lab, arbiter):
     """Default times: device and core of the favourite are killed, no clean shutdown; the survivor is settled in
     seconds."""
     the_arbiter, cluster = our_cluster(lab, arbiter)
@@ -31,7 +31,7 @@ def test_device_node_killed(lab, arbiter):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_two_of_four_isolated(lab):
+def test_device_two_of_four_isolated__other_partition_takes_over_within_seconds(lab):
     """Four nodes, default times: the favourite partition loses the other partition and the arbiter; the other partition
     takes over in seconds, and the two never both believe in quorum."""
     arbiter, cluster = our_cluster(lab, nodes=4)
@@ -49,7 +49,7 @@ def test_device_two_of_four_isolated(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_killed_before_partition(lab):
+def test_device_killed_before_partition__voter_answers_the_new_ring_at_once(lab):
     """The favourite's device is killed right before the LAN is partitioned: its voter, which outlives it, answers for
     the new ring at once, whereas the upstream device leaves the node frozen and quorate for sync_timeout."""
     _, cluster = our_cluster(lab)
@@ -66,7 +66,7 @@ def test_device_killed_before_partition(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("arbiter", ["ours", pytest.param("upstream", marks=pytest.mark.ci)])
-def test_device_mixed(lab, arbiter):
+def test_device_mixed__ours_beside_upstreams_causes_no_split_brain(lab, arbiter):
     """Our device on the favourite, upstream's on the other: a LAN partition, then the favourite loses everything; the
     two are never both quorate."""
     lab.arbiter(arbiter)
@@ -89,7 +89,7 @@ def test_device_mixed(lab, arbiter):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_corosync_crashes_default_token(lab):
+def test_device_corosync_crashes_default_token__other_partition_waits_for_the_new_ring(lab):
     """Four nodes, default times, also for the token, split two and two; in the partition that holds the vote one
     corosync crashes. The node left behind goes on until its ring has re-formed, which takes longer than our device's
     lease: the other partition waits for it."""

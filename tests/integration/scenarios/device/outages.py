@@ -58,19 +58,19 @@ def _check_outage(lab, row, case, **net):
 @pytest.mark.parametrize(
     "name", mark_some(_SHORT_CASES, pytest.mark.ci, "reboot", "failover", "rejoin_split", "winners_part", "hand_over")
 )
-def test_device_outage(lab, name):
+def test_device_outage__costs_no_more_quorum_than_allowed(lab, name):
     """A short case of an outage costs no more than its row allows."""
     _check_outage(lab, _ROWS[name], _SHORT_CASES[name])
 
 
 @pytest.mark.mixes(QUICK_START)
-def test_device_outage_pause_upstream_core(lab):
+def test_device_outage_pause_upstream_core__costs_no_more_quorum_than_allowed(lab):
     """The pause is longer than quorum.device.timeout."""
     _check_outage(lab, _ROWS["pause"], (12,))
 
 
 @pytest.mark.mixes(ALL_OURS)
-def test_device_outage_pause_our_core(lab):
+def test_device_outage_pause_our_core__costs_no_more_quorum_than_allowed(lab):
     """The pause is longer than quorum.device.timeout, after which our core distrusts the device's polls."""
     _check_outage(lab, _ROWS["pause"], (12,))
 
@@ -78,7 +78,7 @@ def test_device_outage_pause_our_core(lab):
 @pytest.mark.soak
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("name", _SHORT_CASES)
-def test_device_outage_soak_wait(lab, name):
+def test_device_outage_soak_wait__waiting_for_stale_nodes_costs_no_extra_quorum(lab, name):
     """The short cases cost no more under "stale_node: wait"."""
     _check_outage(lab, _ROWS[name], _SHORT_CASES[name], stale_node="wait")
 
@@ -89,6 +89,6 @@ def test_device_outage_soak_wait(lab, name):
     "row, case",
     [pytest.param(row, case, id="-".join(map(str, (row.name, *case)))) for row in ROWS for case in row.cases],
 )
-def test_device_outage_soak(lab, row, case):
+def test_device_outage_soak__no_case_costs_more_quorum_than_allowed(lab, row, case):
     """No case of the benchmark costs more than its row allows."""
     _check_outage(lab, row, case)

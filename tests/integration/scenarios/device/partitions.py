@@ -22,7 +22,7 @@ _SLACK_MS = 1500
         ("upstream", "lms"),
     ],
 )
-def test_device_isolated(lab, arbiter, algorithm):
+def test_device_isolated__other_node_takes_over_within_seconds(lab, arbiter, algorithm):
     """At default timeouts, the favourite loses LAN and arbiter at once. The other node takes over in seconds, and the
     two never both believe in quorum."""
     the_arbiter, cluster = our_cluster(lab, arbiter, algorithm=algorithm)
@@ -44,7 +44,7 @@ def test_device_isolated(lab, arbiter, algorithm):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("arbiter", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
-def test_device_holder_loses_arbiter(lab, arbiter):
+def test_device_holder_loses_arbiter__vote_moves_after_the_holder_gives_up(lab, arbiter):
     """Two nodes are split, and then packets between holder and arbiter vanish. The vote moves only when the holder has
     given it up."""
     _, cluster = our_cluster(lab, arbiter)

@@ -45,7 +45,7 @@ _BUSY_BESIDE = f"""
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("arbiter", ["ours", pytest.param("upstream", marks=pytest.mark.ci)])
-def test_device_killed(lab, arbiter):
+def test_device_killed__voter_withdraws_the_vote_within_a_second(lab, arbiter):
     """Two nodes are split, and the holder's device is killed (SIGKILL). Its voter withdraws the vote within a second,
     whereas the upstream device's vote lasts for quorum.device.timeout. Restarted, the device gets the vote back from
     our arbiter; upstream's has given it to the other node."""
@@ -72,7 +72,7 @@ def test_device_killed(lab, arbiter):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_voter_killed(lab):
+def test_device_voter_killed__is_replaced_and_the_vote_is_kept(lab):
     """The holder's voter is killed: the device starts another, and the vote is kept."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
@@ -95,7 +95,7 @@ def test_device_voter_killed(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_and_voter_killed(lab):
+def test_device_and_voter_killed__vote_times_out_and_moves(lab):
     """Agent and voter are killed at once, which takes two SIGKILLs by pid: votequorum drops the vote after its timeout,
     and the other node gets it. (Here the vote outlives the device, docs/design/safety.md; not checked for overlap.)"""
     _, cluster = our_cluster(lab)
@@ -119,7 +119,7 @@ def test_device_and_voter_killed(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("arbiter", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
-def test_device_core_restarted(lab, arbiter):
+def test_device_core_restarted__device_attaches_again_and_votes(lab, arbiter):
     """corosync is killed and restarted under the device, twice: the same process attaches again and votes, while the
     other node depends on the arbiter's vote."""
     _, cluster = our_cluster(lab, arbiter)
@@ -144,7 +144,7 @@ def test_device_core_restarted(lab, arbiter):
 @pytest.mark.parametrize(
     "algorithm, nodes", [pytest.param("ffsplit", 2, marks=pytest.mark.check), ("lms", 2), ("lms", 3)]
 )
-def test_device_core_hung(lab, algorithm, nodes):
+def test_device_core_hung__device_leaves_the_arbiter_until_the_core_resumes(lab, algorithm, nodes):
     """At default timeouts, the favourite's core hangs (SIGSTOP). Its device leaves the arbiter and stays away until the
     core continues; the others keep their quorum."""
     _, cluster = our_cluster(lab, algorithm=algorithm, nodes=nodes)
@@ -174,7 +174,7 @@ def test_device_ends_beside_hung_core(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_core_ended(lab):
+def test_device_core_ended__arbiter_does_not_wait_for_the_lease(lab):
     """The favourite's corosync is killed, its device keeps running: there is no vote left to wait for, and the arbiter
     knows it."""
     arbiter, cluster = our_cluster(lab)
@@ -191,7 +191,7 @@ def test_device_core_ended(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_before_core(lab):
+def test_device_before_core__waits_for_corosync_and_then_votes(lab):
     """The device is started before corosync: it waits for it, answers its tool meanwhile, and then votes."""
     lab.device_flavour = "ours"
     lab.arbiter("ours")
@@ -207,7 +207,7 @@ def test_device_before_core(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_second_instance(lab):
+def test_device_second_instance__exits_and_the_first_keeps_its_vote(lab):
     """A second device on the same node says so, ends with status 1, and does not affect the first one's vote."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
@@ -226,7 +226,7 @@ def _policy(pid):
 
 @pytest.mark.busy
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_starved(lab):
+def test_device_starved__keeps_the_vote_under_cpu_load(lab):
     """Fifty processes keep the processors busy beside the device of a node that depends on the arbiter's vote: the vote
     is kept, because device and voter run in real time. `make soak NAME=starved` does it for ten minutes."""
     _, cluster = our_cluster(lab, start=False)

@@ -22,7 +22,7 @@ def _session(lab, cluster, node_id):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_unchanged(lab):
+def test_device_reload_unchanged__keeps_the_connection_and_the_vote(lab):
     """Reloads that change nothing, ten in a row, and ten that only raise config_version: same connection, same vote,
     and the arbiter knows the newest version."""
     _, cluster = our_cluster(lab)
@@ -46,7 +46,7 @@ def test_device_reload_unchanged(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_tie_breaker(lab):
+def test_device_reload_tie_breaker__applies_to_the_next_split(lab):
     """The tie-breaker changes while the nodes are split: devices introduce themselves again, the holder keeps its vote
     (keep-active-partition); healed and partitioned again, the new one decides."""
     _, cluster = our_cluster(lab)
@@ -64,7 +64,7 @@ def test_device_reload_tie_breaker(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_tie_breaker_one_side(lab):
+def test_device_reload_tie_breaker_one_side__causes_no_split_brain(lab):
     """The tie-breaker changes on the holder only, as when an administrator has forgotten a node: the holder keeps its
     vote at least until its lease ends, the nodes never both have it, and the same change on the other node resolves
     it."""
@@ -84,7 +84,7 @@ def test_device_reload_tie_breaker_one_side(lab):
 
 @pytest.mark.sanitized
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_heuristics(lab):
+def test_device_reload_heuristics__keeps_the_connection_and_the_vote(lab):
     """Heuristics are switched on, changed and switched off again by reloads: the connection stays, no vote is lost, and
     the arbiter learns every result, "undefined" too. (Undefined ranks below pass: on the node where they are on first
     and off last, the vote stays.)"""
@@ -118,7 +118,7 @@ def test_device_reload_heuristics(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_invalid(lab):
+def test_device_reload_invalid__keeps_the_old_settings_and_the_vote(lab):
     """Values out of range or unknown words in a reload are refused with a sentence; the device keeps running with the
     former configuration and its vote. (The upstream device ends, on every node at once.)"""
     _, cluster = our_cluster(lab)
@@ -149,7 +149,7 @@ def test_device_reload_invalid(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_timeout(lab):
+def test_device_reload_timeout__lease_follows_and_the_vote_is_kept(lab):
     """Reloads make quorum.device.timeout shorter and longer: the lease follows as far as the token allows, and the vote
     is kept."""
     _, cluster = our_cluster(lab, **_CHANGING)
@@ -168,7 +168,7 @@ def test_device_reload_timeout(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_timeout_appears(lab):
+def test_device_reload_timeout_appears__voter_repeats_the_vote_in_time(lab):
     """quorum.device.timeout, not set before (10 s), becomes 2500: the heartbeat interval stays the same, so the device
     need not introduce itself again, but votequorum now drops a vote that is not repeated for 2.5 s. The voter repeats
     it in time from the start.
@@ -186,7 +186,7 @@ def test_device_reload_timeout_appears(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_host(lab):
+def test_device_reload_host__vote_is_withdrawn_before_reconnecting(lab):
     """The host changes from an address to a name while the nodes are split: another host may be another arbiter, so the
     vote is withdrawn before the device introduces itself there; then one node gets it again."""
     _, cluster = our_cluster(lab)
@@ -255,7 +255,7 @@ def _version(version):
 
 @pytest.mark.busy
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_under_load(lab):
+def test_device_reload_under_load__favourite_keeps_quorum_through_partitions(lab):
     """Reloads while the LAN is partitioned and healed: rings form, synchronise and ask for votes meanwhile. The
     favourite never loses quorum, nobody is refused, and the device never delays a ring."""
     cluster = _under_load(lab, "ours", ([1], [2]), [_timeout(3000), _timeout(6000)], _CHANGING)
@@ -265,6 +265,6 @@ def test_device_reload_under_load(lab):
 # With a new timeout the device introduces itself again, which costs the vote with an upstream arbiter.
 @pytest.mark.busy
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_reload_under_load_four(lab):
+def test_device_reload_under_load_four__favourites_keep_quorum_through_partitions(lab):
     """The same with four nodes, two and two, the upstream arbiter, and reloads that raise config_version."""
     _under_load(lab, "upstream", ([1, 2], [3, 4]), [_version(1), _version(2)], {})

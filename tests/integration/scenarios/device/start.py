@@ -22,7 +22,7 @@ def _run_files(node):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_stopped_early(lab):
+def test_device_stopped_early__exits_cleanly_during_startup(lab):
     """SIGTERM while there is no core yet, and while the device waits for the first heuristics: exit status 0, no file
     is left."""
     lab.device_flavour = "ours"
@@ -44,7 +44,7 @@ def test_device_stopped_early(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_bad_configuration(lab):
+def test_device_bad_configuration__exits_with_the_reason(lab):
     """An invalid configuration at the start: status 1 and a sentence, in the foreground and for the caller that starts
     it as a daemon; the device does not stay registered on the node."""
     lab.device_flavour = "ours"
@@ -64,7 +64,7 @@ def test_device_bad_configuration(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("core", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
-def test_device_first(lab, core):
+def test_device_first__says_what_to_do_until_corosync_is_configured_for_it(lab, core):
     """A cluster of two nodes gets its first device: started before corosync has read the section, or while two_node is
     1, it ends at once and says what to do; after that, it gets the vote."""
     lab.device_flavour = "ours"
@@ -100,7 +100,7 @@ def test_device_first(lab, core):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_log_messages(lab):
+def test_device_log_messages__say_why_a_connection_failed(lab):
     """The log says correctly what is wrong with a connection: refused, or a certificate of another cluster."""
     lab.device_flavour = "ours"
     arbiter = lab.arbiter("ours", start=False)
@@ -138,7 +138,7 @@ def test_device_log_messages(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_daemonised(lab):
+def test_device_daemonised__detaches_when_ready_and_obeys_signals(lab):
     """Without -f the parent returns 0 once the device is ready, and the caller's pipes are closed; SIGHUP reloads,
     SIGTERM ends it, its files vanish."""
     _, cluster = our_cluster(lab)

@@ -37,7 +37,7 @@ def _stop_agent(lab, cluster):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_stopped_before_partition(lab):
+def test_device_stopped_before_partition__other_node_wins(lab):
     """The favourite's device is stopped, then the LAN is partitioned: its voter, which knows when the lease ends and
     sees the new ring itself, answers votequorum; the other node wins."""
     _, cluster = our_cluster(lab)
@@ -49,7 +49,7 @@ def test_device_stopped_before_partition(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_stopped_after_partition(lab):
+def test_device_stopped_after_partition__other_node_wins(lab):
     """The same, with the device stopped between the partition and the new ring."""
     _, cluster = our_cluster(lab)
     wait_cast(cluster.nodes[1], "yes")
@@ -79,7 +79,7 @@ def _with_heuristics(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_stopped_in_sync(lab):
+def test_device_stopped_in_sync__voter_does_not_wait_for_ever(lab):
     """The favourite's device is stopped while it waits for its verdict on the new ring (its heuristics are slow): it
     had told its voter to cast nothing yet, and even that expires."""
     cluster, flags = _with_heuristics(lab)
@@ -114,20 +114,20 @@ def _voter_stopped(lab, partition_first):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_voter_stopped(lab):
+def test_device_voter_stopped__is_replaced_and_the_vote_is_kept(lab):
     """The holder's voter is stopped (SIGSTOP): it is replaced in time, the vote is kept; then the path to the arbiter
     goes silent, and the vote ends with the lease."""
     _voter_stopped(lab, False)
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_voter_stopped_in_silence(lab):
+def test_device_voter_stopped_in_silence__vote_ends_with_the_lease(lab):
     """The same, but the path goes silent first: the vote ends with the lease."""
     _voter_stopped(lab, True)
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_voter_stopped_as_lease_ends(lab):
+def test_device_voter_stopped_as_lease_ends__is_replaced_when_a_no_is_due(lab):
     """The holder loses the arbiter, and its voter is stopped just before the lease ends. The voter is replaced as soon
     as a NO is due, not only when its silence has lasted long."""
     _, cluster = our_cluster(lab)
@@ -143,7 +143,7 @@ def test_device_voter_stopped_as_lease_ends(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_voter_stopped_before_partition(lab):
+def test_device_voter_stopped_before_partition__favourite_keeps_quorum(lab):
     """The favourite's voter is stopped in a healthy cluster, and the LAN is partitioned at once: the favourite still
     keeps quorum, and the other never has it."""
     _, cluster = our_cluster(lab)
@@ -158,7 +158,7 @@ def test_device_voter_stopped_before_partition(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_voter_stopped_in_sync(lab):
+def test_device_voter_stopped_in_sync__new_voter_answers_in_time(lab):
     """The favourite's voter is stopped while votequorum waits for its device: another voter gets the verdict in
     time."""
     cluster, flags = _with_heuristics(lab)
@@ -176,7 +176,7 @@ def test_device_voter_stopped_in_sync(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_voter_without_successor(lab):
+def test_device_voter_without_successor__is_not_killed(lab):
     """The holder's /dev/shm is full, so its core accepts no new clients, and then the core pauses for longer than the
     voter may be silent. The voter must not be killed: nobody else could cast NO when the node is cut off."""
     _, cluster = our_cluster(lab)

@@ -42,7 +42,7 @@ def _wait_settled(node):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_tools_crossed(lab):
+def test_device_tools_crossed__ours_and_upstreams_print_the_same_with_either_device(lab):
     """Both tools with both devices: each device gives both tools the same answer, and ours answers with all lines of
     upstream's, in its order and with its words; verbose text has additional lines."""
     lab.arbiter("upstream", ["-s", "req"])
@@ -88,7 +88,7 @@ def test_device_tools_crossed(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_tool_json(lab):
+def test_device_tool_json__says_why_the_node_has_the_vote_or_not(lab):
     """The JSON status says what the text says, and more: timing, lease, and in one sentence why there is, or is not, a
     vote, on both sides of a split and without an arbiter."""
     arbiter, cluster = our_cluster(lab, tie_breaker="highest")
@@ -120,7 +120,7 @@ def test_device_tool_json(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_tool_exits(lab):
+def test_device_tool_exits__with_the_same_statuses_as_upstreams(lab):
     """No device, a dead device's socket, usage errors: our tool has the upstream tool's exit status and cause; each
     tool shuts down the other flavour's device."""
     lab.arbiter("ours")

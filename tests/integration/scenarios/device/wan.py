@@ -32,7 +32,7 @@ def _isolated(cluster):
 
 @pytest.mark.mixes(*ANY_CORE)
 @pytest.mark.parametrize("flavour", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
-def test_device_wan(lab, flavour):
+def test_device_wan__distant_arbiter_decides_splits_in_time(lab, flavour):
     """At default timeouts, with the arbiter 50 ms away, a LAN partition leaves the favourite quorate without a gap.
     When it loses LAN and arbiter, the other node takes over within 8.5 s, and the two never both believe in quorum."""
     arbiter, cluster, _ = wan(lab, flavour)
@@ -73,7 +73,7 @@ def _check_no_alarm(cluster, start_ns):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_lossy(lab):
+def test_device_lossy__packet_loss_does_not_cost_the_vote(lab):
     """Our device, default times, arbiter 50 ms away. 2 % of the frames are lost in each direction while node 1 depends
     on the arbiter's vote: no false alarm. Then node 1 loses the arbiter for good: the other takes over, over the same
     line."""
@@ -95,7 +95,7 @@ def test_device_lossy(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_blackout(lab):
+def test_device_blackout__short_loss_of_the_line_does_not_cost_the_vote(lab):
     """Our device, default times, arbiter 50 ms away. The line of a node that depends on the arbiter's vote is dead for
     1.5 s, twice: from just before an echo leaves, and from just before its answer does. The vote stays. (By default TCP
     would wait for 1 s after four lost attempts, and be too late for the lease.)"""

@@ -69,7 +69,7 @@ def _wait_timeout(node, timeout_ms):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_device_beside_every_write(lab):
+def test_device_beside_every_write__corosync_survives_and_settings_are_followed(lab):
     """A lone node is unblocked as by pcs. Corosync survives that and all other writes, and the device still follows
     its settings, whether they are written to cmap, or added and removed by a reload."""
     _, cluster = our_cluster(lab, start=False, wait_for_all=True)

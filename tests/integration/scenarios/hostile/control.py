@@ -45,7 +45,7 @@ def _tool_answers(target, when):
 
 
 @pytest.mark.sanitized
-def test_hostile_control_socket(lab):
+def test_hostile_control_socket__bad_local_clients_do_not_block_the_tool(lab):
     """Local clients that are silent (more than ipc_max_clients), oversized, binary, cut off, half-closed, or do not
     read the answer: the tool still gets its answers, and so do clients."""
     target = FloodTarget(lab)
@@ -120,7 +120,7 @@ def _answer_for_ever(listener):
 
 
 @pytest.mark.ci
-def test_hostile_arbiter_beside_quorate(lab):
+def test_hostile_arbiter_beside_quorate__endless_answer_does_not_hang_the_command(lab):
     """Whoever has taken over the arbiter's user answers root's quorate without end, and with control characters: it
     ends, and shows none."""
     host = lab.host("arbiter", {"arb": 254})
@@ -158,7 +158,7 @@ def _false_arbiter(host, answer):
 
 
 @pytest.mark.sanitized
-def test_hostile_arbiter_answers_too_much(lab):
+def test_hostile_arbiter_answers_too_much__tools_give_up(lab):
     """A false arbiter's answer is huge, becomes huge when decoded, or has pages without end: the tools give up."""
     host = lab.host("arbiter", {"arb": 254})
     for answer in (
@@ -199,7 +199,7 @@ def test_hostile_arbiter_steers_no_terminal(lab):
 
 
 @pytest.mark.ci
-def test_hostile_helpers_beside_quorate(lab):
+def test_hostile_helpers_beside_quorate__planted_programs_are_not_run(lab):
     """Root runs a copy of quorate below a directory that anybody can write. It runs nothing that was planted there."""
     host, top = lab.host("n1", {"arb": 1}), lab.scratch / "public"
     host.path("etc", "corosync.conf").touch()

@@ -31,7 +31,7 @@ _PROVOKING = (Type.PREINIT_REPLY, Type.STARTTLS, Type.INIT, Type.ECHO_REQUEST, T
 
 
 @pytest.mark.ci
-def test_hostile_silent_crowd(lab):
+def test_hostile_silent_crowd__good_client_is_still_served(lab):
     """3200 connections that say nothing, half of a header, or half of a message, all at once, twice."""
     target = FloodTarget(lab)
     begins = (
@@ -60,7 +60,7 @@ def test_hostile_silent_crowd(lab):
 
 
 @pytest.mark.ci
-def test_hostile_socket_memory(lab):
+def test_hostile_socket_memory__unread_answers_use_little_kernel_memory(lab):
     """An unauthenticated client sends requests and never reads the answers: its socket holds little of the arbiter's
     kernel memory."""
     target = FloodTarget(lab)
@@ -79,7 +79,7 @@ def test_hostile_socket_memory(lab):
     target.unharmed()
 
 
-def test_hostile_members_crowd(lab):
+def test_hostile_members_crowd__connections_without_init_are_limited_per_cluster(lab):
     """A member completes handshake after handshake, and never sends INIT: the arbiter keeps as many of these
     connections as a cluster may have nodes. Another cluster's node, which has waited longer than all of them, still
     joins."""
@@ -93,7 +93,7 @@ def test_hostile_members_crowd(lab):
     target.served("after the crowd")
 
 
-def test_hostile_member_comes_and_goes(lab):
+def test_hostile_member_comes_and_goes__log_stays_rate_limited(lab):
     """A cluster that ends and begins again with each connection does not get a new budget for the log each time."""
     target = FloodTarget(lab)
     for _ in range(2000):
@@ -104,7 +104,7 @@ def test_hostile_member_comes_and_goes(lab):
 
 
 @pytest.mark.ci
-def test_hostile_init_overtakes_hangup(lab):
+def test_hostile_init_overtakes_hangup__reconnecting_node_is_no_duplicate(lab):
     """A busy arbiter finds a node's new INIT before the hang-up of its previous connection: the node is not a
     duplicate."""
     target = FloodTarget(lab)
@@ -119,7 +119,7 @@ def test_hostile_init_overtakes_hangup(lab):
             assert node.expect(Type.INIT_REPLY).error == Error.NONE, "error in INIT_REPLY"
 
 
-def test_hostile_member_resets(lab):
+def test_hostile_member_resets__log_stays_rate_limited(lab):
     """A line about a connection counts towards the log's budget even if that connection has just been lost."""
     start, target = time.monotonic(), FloodTarget(lab)
     for _ in range(400):
@@ -131,7 +131,7 @@ def test_hostile_member_resets(lab):
     assert 0 < lines <= 101 + 10 * (time.monotonic() - start), f"{lines} lines about refused INITs"
 
 
-def test_hostile_slow_crowd(lab):
+def test_hostile_slow_crowd__good_client_is_still_served(lab):
     """3200 connections that send one byte per second each, of messages and of a ClientHello."""
     target = FloodTarget(lab)
     with target.probe("alpha") as probe:
@@ -191,7 +191,7 @@ def _ask_and_never_read(peer, count, padding):
         return
 
 
-def test_hostile_deaf_members(lab):
+def test_hostile_deaf_members__only_those_that_never_read_are_disconnected(lab):
     """Members that ask for megabytes of echoes and never read: only they are disconnected, each at a bounded cost;
     another member of the same cluster is served meanwhile."""
     target = FloodTarget(lab)
@@ -221,7 +221,7 @@ def test_hostile_deaf_members(lab):
     target.unharmed()
 
 
-def test_hostile_clients_that_never_read(lab):
+def test_hostile_clients_that_never_read__good_client_is_still_served(lab):
     """Peers without INIT that provoke tens of thousands of error replies and never read them."""
     target = FloodTarget(lab)
 
@@ -242,7 +242,7 @@ def test_hostile_clients_that_never_read(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_half_closed_and_reset(lab):
+def test_hostile_half_closed_and_reset__connections_do_not_harm_the_arbiter(lab):
     """Thousands of connections that are half-closed or reset at every stage, including those of members."""
     target = FloodTarget(lab)
     stages = (
@@ -294,7 +294,7 @@ def _ended(peer):
 
 
 @pytest.mark.sanitized
-def test_hostile_cluster_names(lab):
+def test_hostile_cluster_names__new_clusters_are_limited_per_address(lab):
     """Arbiter -s on: plain-text clients try to create thousands of clusters, with names of any bytes; each address gets
     only so many. Members of other clusters do not notice, and everything is forgotten when its time is over."""
     target = FloodTarget(lab, "-s", "on", "-S", "lease_margin=0")
@@ -364,7 +364,7 @@ def _start_crowded(lab):
     ]
 
 
-def test_hostile_rush_seen(lab):
+def test_hostile_rush_seen__status_of_many_clusters_takes_under_a_cpu_second(lab):
     """`quorate` on an arbiter with 500 clusters, or 9000 in `make soak NAME=rush`, needs less than a second of CPU
     time, including the arbiter's. The time on the clock is only reported, because it depends on what else runs here."""
 
@@ -385,7 +385,7 @@ def test_hostile_rush_seen(lab):
     crowd.kill()
 
 
-def test_hostile_rush(lab):
+def test_hostile_rush__mass_reconnect_does_not_delay_other_clusters_votes(lab):
     """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak
     NAME=rush`. The ten clusters keep voting: no vote waits for more than a few of the crowd, nor for a second. Then the
     crowd returns from a single address: neither votes nor new connections from elsewhere wait for its handshakes."""
@@ -412,7 +412,7 @@ def test_hostile_rush(lab):
 
 
 @pytest.mark.ci
-def test_hostile_no_descriptors_for_new_connections(lab):
+def test_hostile_no_descriptors_for_new_connections__arbiter_sleeps_until_one_is_free(lab):
     """The arbiter serves only members and has no descriptor left when another client comes: it sleeps until there is
     something to do, and admits the client as soon as a member has left."""
     target = FloodTarget(lab, "-s", "req")
@@ -435,7 +435,7 @@ def test_hostile_no_descriptors_for_new_connections(lab):
     target.unharmed()
 
 
-def test_hostile_no_descriptors_left(lab):
+def test_hostile_no_descriptors_left__unauthenticated_clients_are_closed_first(lab):
     """More connections than the arbiter may have descriptors: unauthenticated clients are closed, members stay, a good
     client gets in."""
     target = FloodTarget(lab, "-s", "req")

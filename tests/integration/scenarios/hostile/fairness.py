@@ -40,7 +40,7 @@ def _check_overtakes(target, crowd, request):
 
 
 @pytest.mark.ci
-def test_hostile_fairness_new_connections(lab):
+def test_hostile_fairness_new_connections__do_not_delay_a_member(lab):
     """A member does not wait behind thousands of connections that have not joined a cluster."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     target = FloodTarget(lab)
@@ -49,7 +49,7 @@ def test_hostile_fairness_new_connections(lab):
 
 
 @pytest.mark.ci
-def test_hostile_fairness_queue(lab):
+def test_hostile_fairness_queue__plain_text_flood_does_not_delay_handshakes(lab):
     """Queued handshakes do not wait behind the plain-text messages of thousands of unauthenticated clients."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     target = FloodTarget(lab)

@@ -17,7 +17,7 @@ _MIB = 1 << 20
 
 
 @pytest.mark.sanitized
-def test_hostile_plain_text_where_tls_is_required(lab):
+def test_hostile_plain_text_where_tls_is_required__is_refused(lab):
     """Arbiter -s req: every message type in plain text, before and after PREINIT, is refused with TLS_REQUIRED (or an
     error that comes first); the connection stays open and may still start TLS."""
     target = FloodTarget(lab)
@@ -48,7 +48,7 @@ def test_hostile_plain_text_where_tls_is_required(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_second_introduction(lab):
+def test_hostile_second_introduction__repeated_init_changes_nothing(lab):
     """PREINIT, STARTTLS or INIT a second time, at any point, changes nothing for the sender or for others (P2, P3)."""
     target = FloodTarget(lab)
     with target.member(2) as other, target.member(1) as member:
@@ -88,7 +88,7 @@ def test_hostile_second_introduction(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_duplicate_node_ids(lab):
+def test_hostile_duplicate_node_ids__are_refused_and_the_first_node_keeps_its_vote(lab):
     """Hundreds of connections that claim the id of a live node: refused, the first one keeps its vote."""
     target = FloodTarget(lab)
     with target.member(1) as member:
@@ -110,7 +110,7 @@ def test_hostile_duplicate_node_ids(lab):
 
 @pytest.mark.check
 @pytest.mark.sanitized
-def test_hostile_truncated_messages(lab):
+def test_hostile_truncated_messages__do_not_harm_the_arbiter(lab):
     """Every message type truncated after every byte, then closed: in plain text before anything else and after PREINIT,
     and inside TLS by a member."""
     target = FloodTarget(lab)
@@ -129,7 +129,7 @@ def test_hostile_truncated_messages(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_shortened_bodies(lab):
+def test_hostile_shortened_bodies__each_gets_an_answer_or_an_error(lab):
     """Every message type from a member with the body truncated at every byte and the length adjusted: an answer or
     an error to each, in order, and the connection stays open."""
     target = FloodTarget(lab)
@@ -144,7 +144,7 @@ def test_hostile_shortened_bodies(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_corrupted_bytes(lab):
+def test_hostile_corrupted_bytes__harm_only_the_sender(lab):
     """Each byte of each message set to other values, sent by a member and followed by an echo; if the length is
     damaged, the connection is just closed."""
     target = FloodTarget(lab)
@@ -168,7 +168,7 @@ def test_hostile_corrupted_bytes(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_lengths_and_unknown_types(lab):
+def test_hostile_lengths_and_unknown_types__are_skipped_without_being_stored(lab):
     """Announced lengths of up to 4 GiB, for known and unknown types, and up to megabytes of such bodies: nothing is
     kept, and the message after a skipped one is answered."""
     target = FloodTarget(lab)
@@ -228,7 +228,7 @@ _BAD_TLVS = (
 
 
 @pytest.mark.sanitized
-def test_hostile_malformed_tlvs(lab):
+def test_hostile_malformed_tlvs__get_errors_and_cost_no_vote(lab):
     """Members whose TLVs are malformed, nested wrongly, missing or too many: an error for each message, and no vote is
     lost."""
     target = FloodTarget(lab)
@@ -254,7 +254,7 @@ def test_hostile_malformed_tlvs(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_node_lists(lab):
+def test_hostile_node_lists__are_limited_and_affect_nobody_else(lab):
     """Huge, empty and absurd node lists, and thousands of node ids in one cluster: lists and cluster have a limit, and
     neither affects the other members or another cluster."""
     target = FloodTarget(lab)
@@ -298,7 +298,7 @@ def _overfill(target):
         peer.close()
 
 
-def test_hostile_expensive_decisions(lab):
+def test_hostile_expensive_decisions__do_not_delay_other_clusters(lab):
     """A whole cluster of members whose lists have nothing in common, each as long as allowed, and keep changing:
     the arbiter decides on every change, and nobody else waits for it."""
     target = FloodTarget(lab, growth_kib=4096)  # the reports of 128 nodes
@@ -330,7 +330,7 @@ def test_hostile_expensive_decisions(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_incomplete_sessions(lab):
+def test_hostile_incomplete_sessions__do_not_harm_the_arbiter(lab):
     """Clients that have not reported yet, or that repeat INIT, do not disturb the arbiter."""
     target = FloodTarget(lab)
     for tie_breaker in ((1, 0), (2, 0), (3, 1)):

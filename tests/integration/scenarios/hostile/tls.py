@@ -41,7 +41,7 @@ def _refused(target, who, cluster, version):
 
 
 @pytest.mark.sanitized
-def test_hostile_certificates(lab):
+def test_hostile_certificates__missing_foreign_and_expired_ones_are_refused(lab):
     """No certificate, one from a foreign CA of the same name, expired, for another cluster; with TLS 1.2 and 1.3; 1.1
     and below are not supported. One that is not yet valid is accepted, with a warning about the clock."""
     target = FloodTarget(lab)
@@ -78,7 +78,7 @@ def test_hostile_certificates(lab):
 
 
 @pytest.mark.ci
-def test_hostile_costly_certificates(lab):
+def test_hostile_costly_certificates__are_refused(lab):
     """Certificates outside the limits are refused: with TLS 1.2, with 1.3, and at enrolment."""
     target = FloodTarget(lab)
     for words, certificates in (
@@ -115,7 +115,7 @@ def test_hostile_costly_certificates(lab):
 
 
 @pytest.mark.ci
-def test_hostile_costly_hellos(lab):
+def test_hostile_costly_hellos__get_an_alert(lab):
     """A ClientHello outside the limits gets an alert; one of the size that post-quantum keys need gets an answer."""
     target = FloodTarget(lab)
     x25519, ffdhe8192, unknown = (29, b"\x09" + bytes(31)), (260, bytes(1023) + b"\4"), (0x7778, b"x")
@@ -137,7 +137,7 @@ def test_hostile_costly_hellos(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_bytes_behind_starttls(lab):
+def test_hostile_bytes_behind_starttls__plain_text_ends_the_connection(lab):
     """Plain messages after STARTTLS, in the same segment or later, alone or around a ClientHello, end the connection
     unanswered; a ClientHello in the same segment works, and so does one that comes byte by byte."""
     target = FloodTarget(lab)
@@ -206,7 +206,7 @@ _NOT_HELLOS = (
 
 
 @pytest.mark.sanitized
-def test_hostile_not_a_handshake(lab):
+def test_hostile_not_a_handshake__garbage_after_starttls_does_not_harm_the_arbiter(lab):
     """STARTTLS is followed by anything but a ClientHello: text, alerts, thousands of empty and tiny records, hellos of
     16 MiB, hellos truncated or damaged in any byte."""
     target = FloodTarget(lab)
@@ -236,7 +236,7 @@ def test_hostile_not_a_handshake(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_damaged_records(lab):
+def test_hostile_damaged_records__end_only_the_senders_connection(lab):
     """A member whose TLS records are damaged on the way, truncated, or repeated: only its own connection ends."""
     target = FloodTarget(lab)
     with target.member(1) as other:
@@ -257,7 +257,7 @@ def test_hostile_damaged_records(lab):
     target.unharmed()
 
 
-def test_hostile_handshake_flood(lab):
+def test_hostile_handshake_flood__good_client_is_still_served(lab):
     """Thousands of ClientHellos, and then silence: a good client is served all the while, during the flood and
     afterwards, and the arbiter keeps only some of the handshakes."""
     target = FloodTarget(lab)
@@ -333,7 +333,7 @@ def _gets_in(target, timeout_s):
     return False
 
 
-def test_hostile_neighbour(lab):
+def test_hostile_neighbour__flood_from_a_nodes_address_does_not_lock_it_out(lab):
     """Handshakes from a node's own address, always more than are served within the node's timeout: the node still gets
     in."""
     target = FloodTarget(lab, "-s", "req", "-S", "max_handshakes=60")
@@ -346,7 +346,7 @@ def test_hostile_neighbour(lab):
 
 
 @pytest.mark.ci
-def test_hostile_line(lab):
+def test_hostile_line__queued_client_is_served_when_another_handshake_stalls(lab):
     """More than half of the room for handshakes is always taken by silent ones from elsewhere, and a client from a
     crowded address has been queued since before they came: it is served as soon as one of them has stalled."""
     target = FloodTarget(lab, "-s", "req", "-S", "max_handshakes=20")
@@ -362,7 +362,7 @@ def test_hostile_line(lab):
 
 
 @pytest.mark.ci
-def test_hostile_key_updates(lab):
+def test_hostile_key_updates__endless_updates_delay_nobody_else(lab):
     """Members that update their keys for ever, with and without asking for an answer, or want to renegotiate: they are
     disconnected or refused, and nobody else waits."""
     target = FloodTarget(lab)
@@ -394,7 +394,7 @@ def test_hostile_key_updates(lab):
     target.unharmed()
 
 
-def test_hostile_key_updates_at_once(lab):
+def test_hostile_key_updates_at_once__other_cluster_is_still_served(lab):
     """Members who have prepared tens of thousands of key updates, with a byte of a message now and then, send them as
     fast as they can: another cluster is served."""
     target = FloodTarget(
@@ -422,7 +422,7 @@ def test_hostile_key_updates_at_once(lab):
 
 
 @pytest.mark.sanitized
-def test_hostile_other_cluster(lab):
+def test_hostile_other_cluster__certificate_gives_no_access_to_it(lab):
     """The holder of alpha's certificate tries every trick to act in cluster beta; beta's members do not notice (P3)."""
     target = FloodTarget(lab)
     context = target.context("alpha")

@@ -37,7 +37,7 @@ def _reinstall(arbiter):
 
 @pytest.mark.check
 @pytest.mark.mixes(*ANY_NODES)
-def test_backup_and_restore(lab):
+def test_backup_and_restore__nodes_reconnect_without_any_change(lab):
     """Nodes return untouched to an arbiter that was restored from a backup, which has no record of any grant."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(tls="required")
@@ -63,7 +63,7 @@ def test_backup_and_restore(lab):
     cluster.check_quorate_since([1, 2], since_ns)
 
 
-def test_restore_under_running_cluster(lab):
+def test_restore_under_running_cluster__takes_no_vote_away_unless_forced(lab):
     """A restore restarts the unit of an arbiter whose cluster is healthy. With --yes alone, it neither cuts off a
     cluster nor takes the vote from a node that depends on it."""
     arbiter = lab.arbiter()

@@ -21,7 +21,7 @@ def _says(where, status, words, *command):
 
 
 @pytest.mark.ci
-def test_remedy_confirm_off(lab):
+def test_remedy_confirm_off__ends_the_wait_for_a_crashed_holder(lab):
     """The last node crashes with an extended lease, the arbiter loses its disk, and the other node starts. Node and
     arbiter show the cause and the end of the wait, and the doctor's command ends it."""
     arbiter, cluster = our_cluster(lab)
@@ -47,7 +47,7 @@ def test_remedy_confirm_off(lab):
     _says(arbiter, 1, "/var/lib/corosync-qnetd must survive reboots", "doctor")
 
 
-def test_confirm_off_site(lab):
+def test_confirm_off_site__nodes_wait_until_each_holder_is_confirmed_off(lab):
     """Two of four nodes hold extended leases, which outlast the arbiter and a reload. Both crash, and the other two
     start. They wait until each holder is confirmed off."""
     arbiter, cluster = our_cluster(lab, nodes=4)
@@ -76,7 +76,7 @@ def test_confirm_off_site(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_confirm_off_refusals(lab):
+def test_confirm_off_refusals__running_node_cannot_be_confirmed_off(lab):
     """It is refused for a node that this one or the arbiter knows to be running, even with --force."""
     _, cluster = our_cluster(lab)
     loser = cluster.nodes[2]
@@ -89,7 +89,7 @@ def test_confirm_off_refusals(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_confirm_off_without_arbiter(lab):
+def test_confirm_off_without_arbiter__second_confirmation_forces_quorum(lab):
     """The holder of a lease and the arbiter are dead. A second confirmation forces quorum, which shows as a problem,
     and ends with the device or a larger ring. When the arbiter returns with its record of the lease, quorum stays."""
     arbiter, cluster = our_cluster(lab)
@@ -139,7 +139,7 @@ def test_confirm_off_without_arbiter(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_confirm_off_by_hand(lab):
+def test_confirm_off_by_hand__printed_steps_give_quorum_and_take_it_back(lab):
     """One node of four is left, which the arbiter's vote cannot help. The printed steps give quorum, and take it
     back."""
     _, cluster = our_cluster(lab, nodes=4)

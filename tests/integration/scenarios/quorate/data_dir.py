@@ -252,7 +252,7 @@ def _back_up_and_restore(arbiter, cluster):
 
 
 @pytest.mark.ci
-def test_data_dir_arbiter(lab):
+def test_data_dir_arbiter__ordinary_user_enrols_nodes_and_decides_a_split(lab):
     """An ordinary user runs an arbiter in one directory. It enrols two nodes and decides a split; quorate and its page
     show it; it distrusts its records after a reboot, and is backed up and restored."""
     lab.device_flavour = "ours"
@@ -275,7 +275,7 @@ def test_data_dir_arbiter(lab):
         assert arbiter.host.run(["/usr/bin/find", path, "-mindepth", "1"]).out == "", f"files in {path}"
 
 
-def test_data_dir_lost_certificates(lab):
+def test_data_dir_lost_certificates__arbiter_makes_no_new_ca(lab):
     """An arbiter that has lost its certificates makes no new CA. Root's backup brings them back, also into a new
     directory."""
     arbiter = _OrdinaryArbiter(lab)
@@ -346,7 +346,7 @@ def _check_footprint(lab, arbiter):
 
 @pytest.mark.soak
 @pytest.mark.parametrize("architecture", _ARCHITECTURES)
-def test_static_executable(lab, architecture):
+def test_static_executable__serves_a_cluster_from_an_empty_root(lab, architecture):
     """The static executable, in an otherwise empty root and as an ordinary user, enrols two nodes with upstream's
     device, decides a split, serves its page, stays small with ten clusters, and is backed up and restored."""
     arbiter = _StaticArbiter(lab, architecture)

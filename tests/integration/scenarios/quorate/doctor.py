@@ -17,7 +17,7 @@ _DAY_S = 86400
 
 @pytest.mark.check
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_two_nodes(lab):
+def test_doctor_two_nodes__each_failure_is_named_with_its_remedy(lab):
     """Two nodes and an arbiter: healthy; then a link, files, a device, the arbiter, a node and a core fail, one after
     the other."""
     lab.arbiter()
@@ -80,7 +80,7 @@ def _files(lab, node):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_three_nodes(lab):
+def test_doctor_three_nodes__finds_an_isolated_node_and_a_loopback_address(lab):
     """Three nodes under ffsplit on one plain network: what is found; then one is cut off, and one takes itself for
     127.0.1.1."""
     lab.arbiter()
@@ -102,7 +102,7 @@ def test_doctor_three_nodes(lab):
     wait_first(three, "loopback_address", "In /etc/hosts, give n3 the address")
 
 
-def test_doctor_without_device(lab):
+def test_doctor_without_device__remedies_bring_quorum_back(lab):
     """Three nodes without an arbiter: one is off after a start with wait_for_all; then votes of nodes that
     are gone are expected. The remedies that it names bring quorum back."""
     cluster = lab.cluster(nodes=3, device=False, wait_for_all=True, start=False)
@@ -122,7 +122,7 @@ def test_doctor_without_device(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_two_node_left(lab):
+def test_doctor_two_node_left__finds_the_node_with_the_old_setting(lab):
     """An arbiter was added to one node's corosync.conf; the other still has two_node. On the arbiter's host: the
     cluster that lacks a node."""
     lab.arbiter()

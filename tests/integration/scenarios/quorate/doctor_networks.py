@@ -44,7 +44,7 @@ def _set_token(cluster, finding):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_slow_network(lab):
+def test_doctor_slow_network__advises_a_longer_token_timeout(lab):
     """Nodes 120 ms apart, for whom the token timeout is short."""
     lab.arbiter()
     cluster = lab.cluster(start=False, token_ms=1000)
@@ -56,7 +56,7 @@ def test_doctor_slow_network(lab):
 
 @pytest.mark.busy
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_lossy_network(lab):
+def test_doctor_lossy_network__reports_the_lost_packets(lab):
     """A network that loses every tenth packet."""
     lab.arbiter()
     # With the default timeout, two lost pings in a row take the link down, and the doctor then names that first.
@@ -80,7 +80,7 @@ def test_doctor_lossy_network(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_unstable_link(lab):
+def test_doctor_unstable_link__is_reported_until_the_counters_are_reset(lab):
     """A link that keeps going down, then works in one direction only."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
@@ -101,7 +101,7 @@ def test_doctor_unstable_link(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_shared_networks(lab):
+def test_doctor_shared_networks__reports_two_links_on_one_interface(lab):
     """Both links use one interface."""
     lab.arbiter()
     cluster = lab.cluster(start=False, links=2)
@@ -114,7 +114,7 @@ def test_doctor_shared_networks(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_large_packets(lab):
+def test_doctor_large_packets__reports_an_mtu_that_the_network_cannot_carry(lab):
     """The nodes' interfaces take larger packets than the network between them."""
     lab.arbiter()
     cluster = lab.cluster(start=False)
@@ -125,7 +125,7 @@ def test_doctor_large_packets(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_arbiter_network(lab):
+def test_doctor_arbiter_network__reports_that_ring_and_arbiter_share_a_network(lab):
     """The only network between the nodes leads to the arbiter, too."""
     lab.arbiter()
     cluster = lab.cluster(start=False)
@@ -136,7 +136,7 @@ def test_doctor_arbiter_network(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_doctor_machines(lab):
+def test_doctor_machines__finds_differing_files_pauses_and_unsafe_settings(lab):
     """Files that differ, a machine that pauses, SBD with a short watchdog, a device that is not started at boot, a
     clock that runs free."""
     lab.arbiter()
@@ -189,7 +189,7 @@ def test_doctor_machines(lab):
     ) == _clock_is_free(), "whether the doctor warns of the clock"
 
 
-def test_doctor_no_arbiter(lab):
+def test_doctor_no_arbiter__warns_that_two_nodes_depend_on_fencing(lab):
     """Two nodes without an arbiter."""
     cluster = lab.cluster(device=False, quorum={"two_node": 1})
     wait_first(cluster.nodes[1], "even_without_device", "Only fencing then prevents")

@@ -54,7 +54,7 @@ def _twin(lab):
     return lab.cluster(first_host=10, device=False, real_time=True).nodes[1].host
 
 
-def test_enrol_code_of_another_node(lab):
+def test_enrol_code_of_another_node__is_refused_and_stays_valid(lab):
     """n1 refuses the code of n2, however n2 is spelled, and the code then works on n2."""
     enrolment = Enrolment(lab)
     cluster = lab.cluster(first_host=10, device=False, real_time=True)
@@ -66,7 +66,7 @@ def test_enrol_code_of_another_node(lab):
     _join_is_refused(first, enrolment.arbiter, enrolment.invite("beta", ["n1"])[0], 'for cluster "beta"')
 
 
-def test_enrol_before_corosync_runs(lab):
+def test_enrol_before_corosync_runs__node_finds_itself_by_its_address(lab):
     """The node finds itself in corosync.conf by its address, also if the names there are swapped or missing."""
     enrolment = Enrolment(lab)
     first, second = enrolment.nodes
@@ -89,7 +89,7 @@ def test_enrol_before_corosync_runs(lab):
 
 
 @pytest.mark.ci
-def test_enrol_second_cluster_of_one_name(lab):
+def test_enrol_second_cluster_of_one_name__is_refused_until_the_first_is_revoked(lab):
     """It is refused while the first cluster runs, and while that is off. Revoking the first one frees the name."""
     enrolment, arbiter, cluster = _enrolled(lab)
     twin = _twin(lab)
@@ -111,7 +111,7 @@ def test_enrol_second_cluster_of_one_name(lab):
     enrolment.join(twin, _code(arbiter, "n1"))  # nor is the revoked one
 
 
-def test_enrol_beside_upstream_certificates(lab):
+def test_enrol_beside_upstream_certificates__only_the_same_cluster_may_enrol(lab):
     """The first cluster has a certificate from upstream's procedure. A second one is refused, but its own nodes
     enrol."""
     arbiter = lab.arbiter()
@@ -128,7 +128,7 @@ def test_enrol_beside_upstream_certificates(lab):
         quorate(node.host, "enrol", arbiter.address, code=_code(arbiter, f"n{node.id}"))
 
 
-def test_enrol_replacement_and_twin_with_same_addresses(lab):
+def test_enrol_replacement_and_twin_with_same_addresses__ring_key_tells_them_apart(lab):
     """Only the ring's key tells a replaced node from that of a twin. --identity overrules the arbiter, and so does
     revoke."""
     enrolment = Enrolment(lab, totem=_ENCRYPTED)
@@ -154,7 +154,7 @@ def _printed_command_works(enrolment, *options):
     quorate(enrolment.nodes[0], "enrol", *words, code=CODE.search(printed)[0])
 
 
-def test_invite_follows_the_arbiter(lab):
+def test_invite_follows_the_arbiter__prints_its_address_and_port(lab):
     """The printed command has the arbiter's address and port. If no command would work, there is none."""
     enrolment = Enrolment(lab, start=False)
     arbiter = enrolment.arbiter
@@ -181,7 +181,7 @@ def test_invite_follows_the_arbiter(lab):
     _fails(arbiter.host, "add --force", "revoke", "alpha", "--yes")
 
 
-def test_invite_with_a_data_directory(lab):
+def test_invite_with_a_data_directory__finds_that_arbiter(lab):
     """The same for `quorate arbiter`; the other commands find that arbiter too."""
     enrolment = Enrolment(lab, start=False)
     host, data = enrolment.arbiter.host, "--data=/var/lib/arbiter"

@@ -39,7 +39,7 @@ def _found(node, name):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_events_brief_losses(lab):
+def test_events_brief_losses__every_loss_of_quorum_is_reported(lab):
     """The last node's device is restarted four times, which costs quorum for a moment, while quorate serve is stopped
     (SIGSTOP)."""
     lab.arbiter()
@@ -90,7 +90,7 @@ def test_events_brief_losses(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_events_without_serve(lab):
+def test_events_without_serve__our_device_records_the_loss_of_quorum(lab):
     """Nothing of quorate runs while a node loses a partition. With our device the doctor knows of it afterwards; with
     upstream's it says that it does not."""
     lab.arbiter()
@@ -142,7 +142,7 @@ def test_events_survive_fencing(lab):
     assert "lost quorum once" in _found(two, "quorum_losses")["what"], "the loss is counted once"
 
 
-def test_events_planned_work(lab):
+def test_events_planned_work__is_not_reported_as_a_failure(lab):
     """Restarts and a reboot, with and without quorate serve, are no failures. A daemon that is killed is one."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()

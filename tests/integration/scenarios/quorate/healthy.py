@@ -47,7 +47,7 @@ _CASES = {
 @pytest.mark.parametrize(
     "kind", mark_some(_CASES, pytest.mark.ci, "arbiter_moved_old_one_on", "without_arbiter_misspelt", "ca_deleted")
 )
-def test_unhealthy(lab, kind):
+def test_unhealthy__harmful_change_is_reported_until_it_is_undone(lab, kind):
     """quorate reports the finding until the change is undone."""
     where, is_applied, finders, finding, needed = _CASES[kind]
     copy_programs(lab.scratch / "programs")
@@ -62,7 +62,7 @@ def test_unhealthy(lab, kind):
     rounds.undo(site, [change])
 
 
-def test_healthy_with_variations(lab):
+def test_healthy_with_variations__harmless_changes_are_not_reported(lab):
     """One arbiter at two addresses, options with quotes and comments, a drop-in and a new user are all healthy."""
     copy_programs(lab.scratch / "programs")
     site = Site(lab, lab.scratch / "programs")
@@ -81,7 +81,7 @@ def test_healthy_with_variations(lab):
     site.wait_healthy("with these variations")
 
 
-def test_condition_of_a_silent_arbiter(lab):
+def test_condition_of_a_silent_arbiter__is_logged_only_at_its_start_and_end(lab):
     """The device logs the beginning and the end, not each attempt. The doctor quotes it."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -97,7 +97,7 @@ def test_condition_of_a_silent_arbiter(lab):
     wait_for("the end in the log", lambda: "Resolved after" in node.device.text()[before:], 30)
 
 
-def test_condition_of_a_refusing_arbiter(lab):
+def test_condition_of_a_refusing_arbiter__is_shown_without_flooding_the_logs(lab):
     """The arbiter shows why it refuses a node, and neither side logs each attempt."""
     copy_programs(lab.scratch / "programs")
     site = Site(lab, lab.scratch / "programs")
@@ -119,7 +119,7 @@ def test_condition_of_a_refusing_arbiter(lab):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_condition_of_the_core(lab):
+def test_condition_of_the_core__reaches_the_doctor_and_ends(lab):
     """A condition of our core reaches the doctor, and ends."""
     node = lab.cluster(device=False).nodes[1]
     path = node.host.path("etc", "corosync.conf")

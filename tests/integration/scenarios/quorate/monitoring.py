@@ -134,7 +134,7 @@ def _our_dashboard():
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_metrics_and_alerts(lab):
+def test_metrics_and_alerts__promtool_accepts_the_metrics_and_the_rules_fire(lab):
     """promtool accepts the metrics; the dashboards of ha_cluster_exporter find theirs; our alert rules fire for a dead
     link, a lost quorum and a dead service, late for a clean shutdown, and not for what is silenced."""
     lab.arbiter()
@@ -200,7 +200,7 @@ scrape_configs: [{{job_name: alpha, static_configs: [{{targets: {targets}}}]}}]
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_prometheus_scrapes(lab):
+def test_prometheus_scrapes__node_and_arbiter_deliver_their_metrics(lab):
     """Debian's Prometheus, with our alert rules, scrapes a node and an arbiter."""
     lab.arbiter()
     one = lab.cluster().nodes[1]
@@ -230,7 +230,7 @@ def test_prometheus_scrapes(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_hooks_in_order(lab):
+def test_hooks_in_order__each_runs_once_per_event_even_if_another_hangs(lab):
     """Each hook is run once for each event, in order, whatever another one does that never ends."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
@@ -290,7 +290,7 @@ def _lay_links(host, target):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_report_without_secrets(lab):
+def test_report_without_secrets__archive_has_the_state_but_no_keys(lab):
     """The archive of quorate report has the state of node and arbiter, and no key, password or code; links in its place
     lead it nowhere. What the arbiter saw can be played against the logic that votes, and the same is decided."""
     lab.arbiter()
@@ -354,7 +354,7 @@ def _report_of(node):
 
 
 @pytest.mark.mixes(*OUR_CORE)
-def test_report_of_untidy_files(lab):
+def test_report_of_untidy_files__still_leaves_out_the_secrets(lab):
     """Secrets stay out of the archive if they are dotted keys, if either device has logged them, and if the file is
     broken and upstream's core quotes it."""
     lab.arbiter()

@@ -52,7 +52,7 @@ def _within_limit(lab, inbox, accident, words):
     return message
 
 
-def test_notify_last_node(lab):
+def test_notify_last_node__reports_the_loss_of_arbiter_and_quorum(lab):
     """The last node loses the arbiter. Later it is reset, and boots without quorum."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     one, two = healthy_cluster(lab, links=1).nodes.values()
@@ -66,7 +66,7 @@ def test_notify_last_node(lab):
 
 
 @pytest.mark.ci
-def test_notify_both_nodes_die(lab):
+def test_notify_both_nodes_die__arbiter_reports_the_vanished_cluster(lab):
     """Only the arbiter can tell."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     nodes = lab.cluster().nodes.values()
@@ -74,7 +74,7 @@ def test_notify_both_nodes_die(lab):
     _within_limit(lab, inbox, lambda: [node.power_off() for node in nodes], "[arbiter] Cluster alpha has vanished")
 
 
-def test_notify_planned_reboots(lab):
+def test_notify_planned_reboots__send_only_quiet_messages(lab):
     """A node reboots, and then the arbiter: two quiet messages from each other machine, and none from itself."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     machines = [*healthy_cluster(lab, links=1).nodes.values(), arbiter]
@@ -101,7 +101,7 @@ def test_notify_planned_reboots(lab):
         assert sorted(told) == sorted((other, "low") for other in 2 * others), "who has sent messages"
 
 
-def test_notify_several_clusters(lab):
+def test_notify_several_clusters__title_names_the_cluster_that_changed(lab):
     """While one cluster stays away, the title of a message names the cluster that has changed."""
     machine = types.SimpleNamespace(host=lab.host("arbiter", {"arb": 254}))
     arbiter, inbox = CrowdedArbiter(machine.host, 2), _inbox(lab)
@@ -113,7 +113,7 @@ def test_notify_several_clusters(lab):
     assert "cluster-0000 has vanished" in body
 
 
-def test_notify_after_restart(lab):
+def test_notify_after_restart__waiting_messages_are_delivered_once(lab):
     """The sender is killed while two messages wait. The next one delivers both, once, and survives its children."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     sender = _start_sender(arbiter, inbox)
@@ -183,7 +183,7 @@ def test_notify_retries_slow_down(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_notify_node_kept_off(lab):
+def test_notify_node_kept_off__silence_covers_a_shutdown_but_no_crash(lab):
     """The silence of a node that was shut down holds, also after the other node has restarted; not after a crash."""
     lab.arbiter()
     cluster = healthy_cluster(lab, links=1)
@@ -202,7 +202,7 @@ def test_notify_node_kept_off(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_notify_shutdown_or_crash(lab):
+def test_notify_shutdown_or_crash__are_told_apart(lab):
     """Of four nodes, one is shut down. Then corosync crashes on another, whose device still disconnects cleanly."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     nodes = healthy_cluster(lab, links=1, nodes=4).nodes
@@ -219,7 +219,7 @@ def test_notify_shutdown_or_crash(lab):
 
 
 @pytest.mark.ci
-def test_notify_test_message(lab):
+def test_notify_test_message__comes_from_the_sender_in_each_targets_format(lab):
     """It comes from the sender, whatever proxy the shell has. Discord and Gotify get the members that they need."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     _start_sender(arbiter, inbox)
@@ -235,7 +235,7 @@ def test_notify_test_message(lab):
     assert len(os.listdir(root(arbiter, "/etc/quorate/notify.d"))) == 3, "saved URLs"
 
 
-def test_notify_read_only_page(lab):
+def test_notify_sending_is_left_to_the_sender_by_a_read_only_page(lab):
     """As with Compose: a page that starts first, and cannot write the sender's files, leaves the sending to that."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     _start_sender(arbiter, inbox).stop()
@@ -252,7 +252,7 @@ def test_notify_read_only_page(lab):
     assert sum("is not running" in one.title for one in inbox.messages) == 1, "alarms"
 
 
-def test_notify_targets(lab):
+def test_notify_targets__failures_are_reported_without_the_url(lab):
     """ntfy over TLS, mail and a hook. What fails or is ignored is a finding, and no output has the URL."""
     arbiter, inbox = lab.arbiter(), _inbox(lab, lab.scratch)
     url = "ntfy+" + inbox.url.replace("//", "//me:secret@")

@@ -477,7 +477,7 @@ def _try(cluster, row, failure):
 @pytest.mark.parametrize(
     "row", [pytest.param(row, id=row.name, marks=pytest.mark.ci if row.name == "quick_start" else ()) for row in ROWS]
 )
-def test_predictions(lab, row):
+def test_predictions__come_true_for_every_listed_failure(lab, row):
     """What quorate predicts comes true."""
     lab.core_flavour, *others = row.mix
     # Many rows are unsafe on purpose, and say so. The safety page vouches only for our device with our arbiter.

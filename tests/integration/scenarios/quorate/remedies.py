@@ -41,7 +41,7 @@ def _valid_s(node):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
-def test_remedy_tls_off(lab):
+def test_remedy_tls_off__doctor_names_the_mismatch_and_its_fix_works(lab):
     """TLS is off on the nodes but required by the arbiter; then the other way round; then the arbiter is stopped."""
     arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster(tls="off", wait=False)
@@ -75,7 +75,7 @@ def test_remedy_tls_off(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_remedy_no_certificate(lab):
+def test_remedy_no_certificate__printed_commands_enrol_the_node_again(lab):
     """A node has lost its certificate."""
     enrolment = Enrolment(lab)
     for node, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
@@ -99,7 +99,7 @@ def test_remedy_no_certificate(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_remedy_certificate_expires(lab):
+def test_remedy_certificate_expires__printed_command_renews_it(lab):
     """The command that renews a certificate finds the arbiter in corosync.conf, but does not choose among several."""
     enrolment = Enrolment(lab)
     for node, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
@@ -124,7 +124,7 @@ def test_remedy_certificate_expires(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_remedy_wrong_clock(lab):
+def test_remedy_wrong_clock__doctor_advises_no_new_certificate(lab):
     """A clock that is years ahead or behind, on a node or on the arbiter, is not answered with a new certificate."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -145,7 +145,7 @@ def test_remedy_wrong_clock(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_remedy_device_runs(lab):
+def test_remedy_device_runs__hung_device_is_not_called_stopped(lab):
     """A device that runs is not said to be stopped, whether it hangs or its socket is gone."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -163,7 +163,7 @@ def test_remedy_device_runs(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_remedy_reload(lab):
+def test_remedy_reload__doctor_says_how_to_apply_a_changed_file(lab):
     """A changed file, a reload that is refused, a setting that no reload changes, and a node that is removed."""
     lab.arbiter()
     cluster = lab.cluster(nodes=3)
@@ -209,7 +209,7 @@ def test_remedy_reload(lab):
 
 
 @pytest.mark.mixes(*ANY_MIX)
-def test_silenced_checks(lab):
+def test_silenced_checks__warnings_stop_counting_but_problems_do_not(lab):
     """Advice does not count, a silenced warning does not either, and a problem always does: in the exit status, /health
     and metrics."""
     lab.arbiter()

@@ -100,7 +100,7 @@ def _isolated(pid):
 
 
 @pytest.mark.ci
-def test_serve_node(lab):
+def test_serve_node__metrics_and_health_follow_a_failing_corosync(lab):
     """Metrics, JSON and health of a node while its corosync hangs and ends; the HTTP process can reach nothing."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -156,7 +156,7 @@ def _refused(host):
 
 @pytest.mark.sanitized
 @pytest.mark.busy
-def test_hostile_http(lab):
+def test_hostile_http__bad_clients_do_not_block_the_next_request(lab):
     """Silent, slow and deaf clients by the hundred, nonsense, paths that lead elsewhere: the next client gets its
     answer, and nothing is left behind."""
     cluster = lab.cluster(nodes=2, device=False)
@@ -296,7 +296,7 @@ class CrowdedArbiter:
                 client.sendall(b"OK\n" + json.dumps(answer).encode())
 
 
-def test_serve_on_demand(lab):
+def test_serve_on_demand__client_never_gets_an_old_state(lab):
     """Without clients it does not look. The next client gets the present state, or an error, but never an old one."""
     host = lab.host("arbiter", {"arb": 254})
     arbiter = CrowdedArbiter(host, 1)
@@ -317,7 +317,7 @@ def test_serve_on_demand(lab):
     wait_for("answers again", lambda: serve.ask("metrics")[0] == 200, _NOTICED_S)
 
 
-def test_serve_what_nobody_watched(lab):
+def test_serve_what_nobody_watched__earlier_events_are_shown(lab):
     """A node crashes and returns, and the other is shut down, before the arbiter's page runs. The page has all that."""
     arbiter, cluster = our_cluster(lab)
     one, two = cluster.nodes.values()
@@ -356,7 +356,7 @@ def _keep_screenshot(browser, name):
 
 
 @pytest.mark.busy
-def test_page_node(lab):
+def test_page_node__loads_without_errors_and_shows_a_failed_link(lab):
     """The page of a host that is both node and arbiter, in Chromium: nothing from elsewhere, no errors, by keyboard, no
     colours without updates, and a cut link, even after a slow answer."""
     lab.arbiter()
@@ -486,7 +486,7 @@ def _check_said_once(lab, *machines):
 
 
 @pytest.mark.busy
-def test_page_countdown(lab):
+def test_page_countdown__appears_when_the_last_node_loses_the_arbiter(lab):
     """The last node loses the arbiter: a red countdown, and commands to copy. Then it dies, and the other node has to
     wait."""
     arbiter = lab.arbiter()
@@ -538,7 +538,7 @@ def test_page_countdown(lab):
 
 
 @pytest.mark.busy
-def test_page_states(lab):
+def test_page_states__each_is_shown_on_a_desktop_and_a_phone(lab):
     """What the pages of nodes and arbiter show, on a desktop and a phone: healthy, split, one node off, arbiter gone,
     cluster shut down."""
     lab.device_flavour = "ours"
@@ -647,7 +647,7 @@ def test_page_states(lab):
 
 
 @pytest.mark.busy
-def test_page_services(lab):
+def test_page_services__shows_that_the_vote_follows_the_service(lab):
     """The README's picture: the vote goes to the node that runs the service, although its ID is higher."""
     lab.arbiter()
     cluster = healthy_cluster(lab, links=1)
@@ -764,7 +764,7 @@ def _terminal_page(text):
     )
 
 
-def test_watch_terminal(lab):
+def test_watch_terminal__events_stay_above_the_current_status(lab):
     """quorate watch on a terminal: events stay above a screen that is kept current."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
@@ -800,7 +800,7 @@ def crowded_page(lab):
 
 
 @pytest.mark.busy
-def test_page_arbiter(lab):
+def test_page_arbiter__search_finds_one_of_9000_clusters(lab):
     """The page of an arbiter with 9,000 clusters in Chromium: typing finds a cluster, and a change appears
     without a reload."""
     with crowded_page(lab) as (arbiter, browser):

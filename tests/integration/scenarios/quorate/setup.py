@@ -27,7 +27,7 @@ def _findings(node):
 @pytest.mark.check
 @pytest.mark.sanitized
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_two_nodes(lab):
+def test_setup_two_nodes__join_and_leave_never_cost_quorum(lab):
     """One command on the arbiter and one on each node give a two_node cluster its third vote. Repeating them changes
     nothing. Leaving brings the old state back. Quorum is never lost."""
     site = Site(lab)
@@ -55,7 +55,7 @@ def test_setup_two_nodes(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_refusals(lab):
+def test_setup_refusals__refused_join_changes_nothing(lab):
     """Without confirmation, with a wrong code, or with a file that is in doubt, nothing changes."""
     site = Site(lab)
     first, _ = site.nodes
@@ -98,7 +98,7 @@ def test_setup_leave_says_the_price(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_three_nodes(lab):
+def test_setup_three_nodes__join_needs_force_and_chooses_lms(lab):
     """`join` advises against an arbiter for three nodes. With --force they get lms, and keep quorum."""
     site = Site(lab, nodes=3)
     warning = ["only while the arbiter is up", "odd number of nodes is better off without an arbiter", "--force"]
@@ -111,7 +111,7 @@ def test_setup_three_nodes(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_with_sbd(lab):
+def test_setup_with_sbd__join_is_refused_until_the_timeouts_fit(lab):
     """SBD's usual watchdog timeout stops `join`, until the file has the sync_timeout of docs/howto/sbd.md."""
     site = Site(lab)
     first, _ = site.nodes
@@ -126,7 +126,7 @@ def test_setup_with_sbd(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_corosync_disabled(lab):
+def test_setup_corosync_disabled__device_stays_disabled_too(lab):
     """An enabled device would start corosync at boot. So it stays disabled where corosync is, and the doctor agrees."""
     site = Site(lab)
     systemctl(site.nodes[0], "disable", "corosync")
@@ -140,7 +140,7 @@ def test_setup_corosync_disabled(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_waiting(lab):
+def test_setup_waiting__command_shows_in_the_status_and_can_be_cancelled(lab):
     """A command that waits shows in the status. It ends by `cancel`, by a signal, or by a newer command."""
     site = Site(lab)
     first, second = site.nodes
@@ -167,7 +167,7 @@ def test_setup_waiting(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_name_and_address(lab):
+def test_setup_name_and_address__mismatch_is_reported_on_both_nodes(lab):
     """One node joins by address and one by name. Both say so, and the corrected command needs no new code."""
     site = Site(lab)
     first, second = site.nodes
@@ -185,7 +185,7 @@ def test_setup_name_and_address(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_set(lab):
+def test_setup_set__new_tie_breaker_decides_and_survives_a_join(lab):
     """`set` takes a node's name, and the new tie-breaker decides. A later `join` keeps all settings, lms included."""
     site = Site(lab).join()
     first, _ = site.nodes
@@ -208,7 +208,7 @@ def test_setup_set(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_add_and_remove_nodes(lab):
+def test_setup_add_and_remove_nodes__first_two_nodes_keep_quorum(lab):
     """A cluster grows from two nodes to four and shrinks again, as in docs/howto/nodes.md. The first two nodes never
     lose quorum."""
     site = Site(lab, nodes=4, listed=2).join()
@@ -236,7 +236,7 @@ def test_setup_add_and_remove_nodes(lab):
 @pytest.mark.parametrize(
     "proxmox", [pytest.param(False, id="plain"), pytest.param(True, id="proxmox", marks=pytest.mark.ci)]
 )
-def test_setup_leave_after_removal(lab, proxmox):
+def test_setup_leave_after_removal__last_node_keeps_quorum(lab, proxmox):
     """n2 is dead. Once it is removed from the node list, n1 leaves without losing quorum even for a moment."""
     site = Site(lab, proxmox=proxmox).join()
     first, _ = site.nodes
@@ -249,7 +249,7 @@ def test_setup_leave_after_removal(lab, proxmox):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_setup_leave_with_dead_node(lab):
+def test_setup_leave_with_dead_node__survivor_keeps_quorum(lab):
     """n2 is dead but still listed. n1 changes a setting, and then leaves with two_node. It keeps quorum."""
     site = Site(lab).join()
     first, _ = site.nodes
@@ -262,7 +262,7 @@ def test_setup_leave_with_dead_node(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_leave_two_of_three(lab):
+def test_setup_leave_two_of_three__both_nodes_keep_quorum(lab):
     """With lms, two of three nodes depend on the arbiter's votes. They leave, and keep quorum."""
     site = Site(lab, nodes=3).join(5, "--force")
     site.lose(3)
@@ -271,7 +271,7 @@ def test_setup_leave_two_of_three(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_setup_node_back_behind_broken_link(lab):
+def test_setup_node_back_behind_broken_link__leave_is_refused(lab):
     """n2 was fenced, and starts again while the link is still down. n1's verdict is older, but it must not leave."""
     site = Site(lab).join()
     first, second = site.nodes
@@ -285,7 +285,7 @@ def test_setup_node_back_behind_broken_link(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_setup_in_partition(lab):
+def test_setup_in_partition__changes_are_refused_even_with_force(lab):
     """In a network partition, not even --force lets one side change how votes are counted, until the other is off."""
     site = Site(lab).join()
     before = site.states()
@@ -321,7 +321,7 @@ def _second_arbiter(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_move_to_other_arbiter(lab):
+def test_setup_move_to_other_arbiter__old_certificate_stays_until_the_move_succeeds(lab):
     """The old certificate stays in use while n1 waits for n2, and comes back when the move has to be undone."""
     site = Site(lab).join()
     first, second = site.nodes
@@ -346,7 +346,7 @@ def test_setup_move_to_other_arbiter(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_setup_move_with_dead_node(lab):
+def test_setup_move_with_dead_node__survivor_keeps_quorum(lab):
     """n2 is dead, and then the arbiter too. n1 moves to another one while its extended lease lasts, and keeps
     quorum."""
     site = Site(lab, proxmox=True).join()
@@ -363,7 +363,7 @@ def test_setup_move_with_dead_node(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_move_interrupts_quorum(lab):
+def test_setup_move_interrupts_quorum__join_warns_first(lab):
     """Without an extended lease, `join --replace` says first that quorum will be interrupted. On Proxmox, it writes the
     file while it still can."""
     site = Site(lab, proxmox=True).join()
@@ -378,7 +378,7 @@ def test_setup_move_interrupts_quorum(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_replace_lost_arbiter(lab):
+def test_setup_replace_lost_arbiter__nodes_move_without_losing_quorum(lab):
     """Without a backup, nodes move to a new arbiter at the same address with --replace."""
     site = Site(lab).join()
     first, second = site.nodes
@@ -394,7 +394,7 @@ def test_setup_replace_lost_arbiter(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_setup_replace_while_node_is_off(lab):
+def test_setup_replace_while_node_is_off__quorum_returns_after_confirm_off(lab):
     """The arbiter is lost without a backup while n2 is off. n1 moves to a new one at the same address, and has quorum
     once n2 is confirmed to be off. n2 follows when it is back."""
     site = Site(lab).join()
@@ -419,7 +419,7 @@ def test_setup_replace_while_node_is_off(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_proxmox(lab):
+def test_setup_proxmox__shared_file_is_edited_once_under_the_lock(lab):
     """The shared file is edited once, under Proxmox's lock, and only when every node is ready. The commands cope with
     Proxmox's way of writing it, and never set two_node."""
     site = Site(lab, proxmox=True)
@@ -445,7 +445,7 @@ def test_setup_proxmox(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_proxmox_refusals(lab):
+def test_setup_proxmox_refusals__leave_the_shared_file_unchanged(lab):
     """Nothing is changed while /etc/pve is empty, or if Proxmox would not copy the file. An edit that is made while a
     command waits is not overwritten."""
     site = Site(lab, proxmox=True)

@@ -99,7 +99,7 @@ def _with_fault(site, victim, words, fault, old):
 )
 @pytest.mark.parametrize("victim_id", [1, 2], ids=["n1", "n2"])
 @pytest.mark.parametrize("kind", ["killed", "failing"])
-def test_setup_fault(lab, kind, victim_id, proxmox):
+def test_setup_fault__at_any_step_keeps_the_old_state_or_a_retry_finishes(lab, kind, victim_id, proxmox):
     """A fault at every step of join and leave: the old state holds, or one repeated command finishes the change. Quorum
     is never lost, and no other file changes."""
     site = Site(lab, proxmox=proxmox)
@@ -142,7 +142,7 @@ def _read_only(node, path):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_read_only(lab):
+def test_setup_read_only__nothing_changes_and_both_nodes_say_why(lab):
     """n1 cannot write. Whichever node begins, nothing changes, no device is even restarted, and both say why."""
     site = Site(lab).join()
     first, second = site.nodes
@@ -164,7 +164,7 @@ def test_setup_read_only(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_reload_refused(lab):
+def test_setup_reload_refused__does_not_cost_quorum(lab):
     """n2's file has a mistake that nobody has reloaded yet. An unknown user is found beforehand. A change of the link's
     protocol shows only in the reload, if cmap has it too. Upstream's corosync then drops the old keys anyway, so that
     there is no way back. Quorum is kept, and the command succeeds when the mistake is fixed."""
@@ -192,7 +192,7 @@ def test_setup_reload_refused(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_device_does_not_connect(lab):
+def test_setup_device_does_not_connect__join_is_rolled_back(lab):
     """n1 loses the arbiter while it waits for n2. The change fails its verification, and two_node works again."""
     site = Site(lab)
     first, second = site.nodes
@@ -220,7 +220,7 @@ def _try_other_ways_out(site, words):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_ctrl_c(lab):
+def test_setup_ctrl_c__does_not_interrupt_the_commit(lab):
     """Ctrl-C, or a lost terminal, signals the whole process group. During the commit, the command finishes anyway."""
     site = Site(lab)
     first, second = site.nodes
@@ -233,7 +233,7 @@ def test_setup_ctrl_c(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_setup_survivor_of_unfinished_change(lab):
+def test_setup_survivor_of_unfinished_change__doctors_remedy_restores_quorum(lab):
     """On Proxmox, n1 dies when the devices are stopped and it is about to write. n2 then has no quorum, and cannot
     write. The doctor's remedy gets it back."""
     site = Site(lab, proxmox=True).join()
@@ -248,7 +248,7 @@ def test_setup_survivor_of_unfinished_change(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_reboot_half_way(lab):
+def test_setup_reboot_half_way__repeated_command_finishes_the_change(lab):
     """The commands die when only n1 has the new file, and both nodes reboot. No device starts beside two_node or
     another arbiter, both nodes report the problem, and repeating the command finishes the change."""
     site = Site(lab)
@@ -275,7 +275,7 @@ def test_setup_reboot_half_way(lab):
 
 
 @pytest.mark.mixes(*ANY_NODES)
-def test_setup_node_dies_before_commit(lab):
+def test_setup_node_dies_before_commit__survivor_has_its_device_back(lab):
     """The command on n2 dies while the devices are being stopped, and then n2 itself. n1 has its device back by
     then."""
     site = Site(lab).join()

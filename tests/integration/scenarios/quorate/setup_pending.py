@@ -14,7 +14,7 @@ _SET = ["set", "tie_breaker", "n2"]
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_setup_pending_edits(lab):
+def test_setup_pending_edits__block_the_change_until_they_are_undone(lab):
     """n2's file has an edit that nobody has loaded. n2 refuses until it is undone, and n1 waits."""
     site = Site(lab, totem=_CRYPTO).join()
     first, second = site.nodes
@@ -43,7 +43,7 @@ def test_setup_pending_edits(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_setup_pending_key(lab):
+def test_setup_pending_key__is_not_applied_unannounced(lab):
     """A node has a new key for the ring: before the command, while it waits, or when no daemon can tell since when."""
     site = Site(lab, totem=_CRYPTO)
     first, second = site.nodes

@@ -31,7 +31,7 @@ def _watch(node, setting, words):
 
 
 @pytest.mark.ci
-def test_quorate_in_a_terminal(lab):
+def test_quorate_in_a_terminal__output_fits_its_width_and_colour_settings(lab):
     """Colours only where they are wanted, and lines as wide as the terminal. The commands status, help and can-stop,
     and wrong usage."""
     cluster = lab.cluster(device=False)

@@ -87,7 +87,7 @@ def test_arbiter_sees_split(lab):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_NODES)
-def test_arbiter_misses_cluster(lab):
+def test_arbiter_misses_cluster__reports_it_until_it_is_forgotten(lab):
     """A cluster that has vanished is reported, also after a reboot of the arbiter, until it is forgotten."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -127,7 +127,7 @@ def test_arbiter_misses_cluster(lab):
     assert _served(arbiter) == [], "clusters after quorate forget and a restart"
 
 
-def test_arbiter_accepts_shutdown(lab):
+def test_arbiter_accepts_shutdown__remembers_it_as_clean_after_a_reboot(lab):
     """A clean shutdown of all nodes is still one after a reboot of the arbiter. Its silence covers no crash."""
     arbiter, cluster = our_cluster(lab)
     one, two = cluster.nodes.values()
@@ -165,7 +165,7 @@ def test_arbiter_forget_keeps_lease(lab):
     assert [(node["node_id"], node["extended_lease"]) for node in listed["nodes"]] == [(2, 3600)], "extended leases"
 
 
-def test_several_moved_cluster(lab):
+def test_several_moved_cluster__is_not_reported_as_vanished(lab):
     """A cluster that moved to another arbiter of the group has not vanished. When it does vanish, the arbiter that
     served it last says so."""
     group = Group(lab, members=1).start()

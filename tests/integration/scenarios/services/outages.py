@@ -31,7 +31,7 @@ def _with_operation(attributes):
     return PLAIN.replace("/>", f'><operations><op id="op" {attributes}/></operations></primitive>')
 
 
-def test_outage_after_failures(lab):
+def test_outage_after_failures__is_reported_and_the_remedy_ends_it(lab):
     """db fails on n2, and later on n1. The remedy brings it back."""
     _, manager, one, two = _start(lab, _with_operation('name="monitor" interval="1s"'))
     _run(one, "crm_resource -r db --meta -p migration-threshold -v 1")
@@ -44,7 +44,7 @@ def test_outage_after_failures(lab):
     doctor.wait_gone(one, "service_down")
 
 
-def test_outage_with_endless_retries(lab):
+def test_outage_with_endless_retries__is_reported_as_a_failing_service(lab):
     """Pacemaker is never idle, and db is always "starting"."""
     _, _, one, _ = _start(lab, PLAIN, {"start-failure-is-fatal": "false"})
     _run(one, "crm_resource -r db -p op_sleep -v 1")
@@ -69,7 +69,7 @@ def test_slow_start_is_an_outage_unless_it_is_accepted(lab):
     wait_says(one, "db went down.", "db runs again on n2", command="log")
 
 
-def test_outage_without_manager(lab):
+def test_outage_without_manager__is_reported_when_no_node_runs_one(lab):
     """Pacemaker is stopped on one node, and then on the other."""
     _, manager, one, two = _start(lab)
     manager.daemons[1].stop()
@@ -80,7 +80,7 @@ def test_outage_without_manager(lab):
     wait_for("the outage", lambda: "Pacemaker is down." in doctor.quorate(one, "status").out, 3 * WAIT_S)
 
 
-def test_forecast_hangs(lab):
+def test_forecast_hangs__probe_reports_the_problem(lab):
     """A forecast that does not finish in the background is reported."""
     _, _, one, _ = _start(lab)
     admin.root(one, "/run/hanging").write_text("#!/bin/sh\nexec sleep infinity\n")
@@ -90,7 +90,7 @@ def test_forecast_hangs(lab):
     wait_for("the problem", lambda: "does not finish" in one.host.run([_PROBE], ok=True).out, 4 * WAIT_S)
 
 
-def test_outage_after_failed_stop(lab):
+def test_outage_after_failed_stop__blocked_service_is_reported_as_down(lab):
     """Without fencing, Pacemaker blocks db. In maintenance mode, that is no outage."""
     _, _, one, _ = _start(lab, _with_operation('name="stop" interval="0" timeout="1s"'))
     _run(one, "crm_resource -r db -p op_sleep -v 5")
@@ -100,7 +100,7 @@ def test_outage_after_failed_stop(lab):
     doctor.wait_gone(one, "service_down")
 
 
-def test_outage_without_fencing(lab):
+def test_outage_without_fencing__is_reported_and_the_remedy_ends_it(lab):
     """The fence device has a wrong password, and then the active node loses power."""
     cluster, manager, one, two = _start(lab, PLAIN + FENCE_DEVICE, {"stonith-enabled": "true"})
     _run(one, "crm_resource -r fence -p password -v wrong")
@@ -118,7 +118,7 @@ def test_outage_without_fencing(lab):
 
 
 @pytest.mark.ci
-def test_outage_without_primary(lab):
+def test_outage_without_primary__is_reported_with_its_cause(lab):
     """The replica may not be promoted."""
     _, _, one, two = _start(lab, PROMOTABLE)
     wait_says(two, "Yes.", "Another node can take db (promoted).", command="can-stop")

@@ -32,7 +32,7 @@ def _check_db_survives(cluster, manager):
 
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
-def test_services_pacemaker(lab):
+def test_services_pacemaker__node_that_runs_the_service_wins_the_split(lab):
     """The link fails, and db keeps running on the node with the higher ID."""
     cluster, manager, one, two = _start(lab)
     wait_weights(cluster, 1, 1001)
@@ -42,7 +42,7 @@ def test_services_pacemaker(lab):
     wait_says(one, "The arbiter voted for n2, because it runs the services.", "The services here are stopped.")
 
 
-def test_services_promoted(lab):
+def test_services_promoted__instance_outweighs_plain_resources(lab):
     """The promoted instance outweighs plain resources. With no-quorum-policy=freeze, the loser says that they go on."""
     cluster, manager, one, _ = _start(lab, PROMOTABLE, {"no-quorum-policy": "freeze"})
     small = f'<group id="g">{dummy("a")}{dummy("b")}{dummy("c")}</group>'
@@ -53,7 +53,7 @@ def test_services_promoted(lab):
     wait_says(one, "The services here keep running")
 
 
-def test_services_nowhere_to_run(lab):
+def test_services_nowhere_to_run__can_stop_says_no_and_the_doctor_warns(lab):
     """Whatever keeps n1 from taking db, can-stop says no, the doctor warns, and a partition leaves db running."""
     cluster, manager, one, two = _start(lab)
     for why, check_name, harm in (
@@ -108,7 +108,7 @@ def _cpu_s(node, *names):
 
 
 @pytest.mark.busy
-def test_services_probe_cost(lab):
+def test_services_probe_cost__stays_below_one_percent_of_a_cpu(lab):
     """With 100 resources, the probe and the daemon that answers it use less than 1 % of a processor."""
     _, _, _, two = _start(lab, PLAIN + "".join(PLAIN.replace("db", f"r{i}") for i in range(99)))
     wait_weight(two, 50001)
@@ -123,7 +123,7 @@ def test_services_probe_cost(lab):
     assert used_s < passed_s / 100, f"{used_s:.2f} s in {passed_s:.0f} s"
 
 
-def test_services_failed(lab):
+def test_services_failed__resource_has_no_weight_but_is_not_called_stopped(lab):
     """A resource that has failed and is left alone has no weight, but nobody says that it has stopped."""
     monitor = '><operations><op id="m" name="monitor" interval="1s" on-fail="block"/></operations></primitive>'
     cluster, _, _, two = _start(lab, PLAIN.replace("/>", monitor))
@@ -134,7 +134,7 @@ def test_services_failed(lab):
     wait_says(two, "should stop its services, but db (failed) may still be running.")
 
 
-def test_services_left_running(lab):
+def test_services_left_running__can_stop_warns_of_unmanaged_services(lab):
     """A stopped Pacemaker may have left unmanaged services running."""
     lab.arbiter()
     two = lab.cluster().nodes[2]
@@ -148,7 +148,7 @@ def test_services_left_running(lab):
     wait_weight(two, None)
 
 
-def test_services_sbd(lab):
+def test_services_sbd__remedies_name_the_file_and_the_option(lab):
     """The remedies name SBD's file and the option that counts. Only diskless SBD resets a node without quorum."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -171,7 +171,7 @@ def test_services_sbd(lab):
     assert "SBD resets" not in wait_says(two, "no quorum"), "with a disk, SBD tolerates the loss"
 
 
-def test_pacemaker_not_enabled(lab):
+def test_pacemaker_not_enabled__doctor_warns(lab):
     """It is a warning if systemd would start corosync at boot, but not Pacemaker."""
     site = admin.Site(lab)
     one = site.nodes[0]

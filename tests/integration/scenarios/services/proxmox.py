@@ -45,7 +45,7 @@ def test_proxmox_ha_guest_wins(lab):
     wait_says(two, "after about three minutes")
 
 
-def test_proxmox_master_in_maintenance(lab):
+def test_proxmox_master_in_maintenance__is_reset_only_with_an_ha_guest(lab):
     """In maintenance mode, HA's master would be reset only while it has an HA guest."""
     cluster, proxmox, one, two = _start(lab)
     proxmox.arm_watchdog(one)
@@ -59,7 +59,7 @@ def test_proxmox_master_in_maintenance(lab):
     wait_says(one, "The services here keep running")
 
 
-def test_proxmox_live_migration(lab):
+def test_proxmox_live_migration__owner_of_the_guest_wins_the_split(lab):
     """The link fails during a migration. The guest's owner wins, although the target is armed and has more guests."""
     cluster, proxmox, one, two = _start(lab)
     proxmox.start_guest(two, "vm:102", ha=True)
@@ -70,7 +70,7 @@ def test_proxmox_live_migration(lab):
     split(cluster, 2, 1)
 
 
-def test_proxmox_stopped_container(lab):
+def test_proxmox_stopped_container__has_no_weight(lab):
     """A container's empty cgroup does not count, nor does its socket, which any user can create."""
     _, proxmox, one, _ = _start(lab)
     one.host.start(["/usr/bin/python3", "-c", _BIND], log="user")
@@ -91,7 +91,7 @@ def test_proxmox_watchdog_counts_down(lab):
     assert int(re.search(r"in about (\d+) s", text)[1]) <= 54, f"the time in which the ring formed counts: {text}"
 
 
-def test_proxmox_after_reset(lab):
+def test_proxmox_after_reset__guest_does_not_count_as_running(lab):
     """HA still has the guest as started on a node that has come back without quorum, but it does not run there."""
     cluster, proxmox, _, two = _start(lab)
     split(cluster, 1, 2)
@@ -104,7 +104,7 @@ def test_proxmox_after_reset(lab):
     doctor.wait_finding(two, "service_pending", "vm:100 is not running yet")
 
 
-def test_proxmox_ha_never_ran(lab):
+def test_proxmox_ha_never_ran__its_running_guest_is_a_warning(lab):
     """A guest that runs and is in HA's resources is a warning on every node, until HA has taken it up."""
     _, proxmox, one, two = _start(lab)
     proxmox.start_guest(one, "vm:100")
@@ -119,7 +119,7 @@ def test_proxmox_ha_never_ran(lab):
     doctor.wait_gone(one, "no_takeover")
 
 
-def test_proxmox_can_stop(lab):
+def test_proxmox_can_stop__only_if_ha_can_move_the_guests(lab):
     """Only HA guests fail over, and only to a node whose HA works."""
     _, proxmox, one, two = _start(lab)
     proxmox.start_guest(two, "vm:100", ha=True)
@@ -171,7 +171,7 @@ def _check_guest(proxmox, node, cases):
 
 
 @pytest.mark.ci
-def test_proxmox_bound_guests(lab):
+def test_proxmox_bound_guests__rules_disks_and_devices_prevent_a_takeover(lab):
     """Rules, disks and devices tie a guest to its node. HA's state says whether it is down."""
     _, proxmox, one, two = _start(lab)
     cases = (
@@ -208,7 +208,7 @@ def test_proxmox_bound_guests(lab):
         assert found == ([finding] if finding else []), f"{state}, and should be {wanted}"
 
 
-def test_proxmox_bound_guests_of_four(lab):
+def test_proxmox_bound_guests_of_four__takeover_is_certain_only_with_a_rule(lab):
     """HA may choose a node that has no replica, unless a rule leads it there."""
     lab.arbiter()
     cluster = lab.cluster(nodes=4, totem={"config_version": 7})
@@ -224,7 +224,7 @@ def _mac(host):
     return host.run(["/usr/bin/ip", "-brief", "link", "show", "arb"], ok=True).out.split()[2].upper()
 
 
-def test_proxmox_arbiter_in_guest(lab):
+def test_proxmox_arbiter_in_guest__status_and_join_warn(lab):
     """The status warns of it, and so does a join to a host that this node has never talked to."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(totem={"config_version": 7})
@@ -239,7 +239,7 @@ def test_proxmox_arbiter_in_guest(lab):
     admin.quorate(one, "join", "10.2.0.106", "--replace", "--dry-run", says=["The arbiter runs in ct:106"])
 
 
-def test_proxmox_timeouts(lab):
+def test_proxmox_timeouts__doctor_advises_only_what_ha_survives(lab):
     """After a long pause, the doctor does not advise a token timeout that HA cannot survive, and objects to one."""
     cluster, proxmox, one, two = _start(lab)
     proxmox.start_guest(two, "vm:100", ha=True)
@@ -257,7 +257,7 @@ def test_proxmox_timeouts(lab):
     doctor.wait_gone(one, "ha_watchdog")
 
 
-def test_proxmox_pitfalls(lab):
+def test_proxmox_pitfalls__common_mistakes_are_reported(lab):
     """An edit of the wrong file, a value with a space, an old lock, upstream's unit, and a node that missed a
     change."""
     _, proxmox, one, two = _start(lab)

@@ -72,7 +72,7 @@ def test_stale_standby_is_not_promoted(lab):
     manager.wait_settled(1, [1])
 
 
-def test_stale_unless_all_stop(lab):
+def test_stale_unless_all_stop__node_is_stale_only_if_its_peer_was_promoted(lab):
     """n1 is shut down right after n2. That makes n2 stale only if n1 has been promoted, even just before."""
     lab.arbiter()
     cluster = lab.cluster(net=WAIT)
@@ -96,7 +96,7 @@ def test_stale_unless_all_stop(lab):
     wait_says(two, "n1 had quorum last")
 
 
-def test_stale_setting(lab):
+def test_stale_setting__changes_without_a_loss_of_quorum(lab):
     """The option of join overrides its choice, and set changes the rule in both directions without a loss of quorum."""
     site = admin.Site(lab)
     one = site.nodes[0]
@@ -129,7 +129,7 @@ def test_stale_rival_gets_nothing(lab):
     cluster.check_not_quorate_since([2], start)
 
 
-def test_stale_but_forced(lab):
+def test_stale_but_forced__keeps_quorum_and_makes_the_other_node_stale(lab):
     """Forced quorum on a stale node survives the arbiter's return, and makes the other node stale."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(net=WAIT)
@@ -148,7 +148,7 @@ def test_stale_but_forced(lab):
     wait_says(two, "n1 had quorum last")
 
 
-def test_stale_on_read_only_disk(lab):
+def test_stale_on_read_only_disk__arbiter_refuses_nobody_and_says_so(lab):
     """An arbiter that cannot write its record refuses nobody, and both sides say that the rule is not in force."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(net=WAIT)
@@ -162,7 +162,7 @@ def test_stale_on_read_only_disk(lab):
         wait_says(where, "stale_node: wait is not in force", command="doctor")
 
 
-def test_stale_site_with_etcd(lab):
+def test_stale_site_with_etcd__waits_until_a_current_node_joins(lab):
     """A group of arbiters keeps a stale half of four nodes waiting, until one current node joins it."""
     group = Group(lab, members=1).start()
     cluster = group.cluster(host=group.host_list, nodes=4, net=WAIT)
@@ -225,7 +225,7 @@ def _check_stale(cluster, restart_arbiter):
         pytest.param({"algorithm": "lms", "net": {"without_arbiter": 0}}, id="no_lease"),
     ],
 )
-def test_services_stale(lab, config):
+def test_services_stale__nodes_that_ran_apart_are_stale_until_they_meet(lab, config):
     """Nodes that run alone after others have are stale until they meet, also after reboots of the arbiter."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(**config)
@@ -244,7 +244,7 @@ def test_services_stale(lab, config):
     _check_stale(cluster, reboot)
 
 
-def test_services_stale_after_takeover(lab):
+def test_services_stale_after_takeover__next_arbiter_knows_the_stale_nodes(lab):
     """The same with a group of arbiters."""
     group = Group(lab, members=1).start()
     cluster = group.cluster(host=group.host_list)

@@ -38,7 +38,7 @@ def _weigh(cluster, *weights):
         pytest.param("lms", (1, 1, 0, 1001), id="lms-4"),
     ],
 )
-def test_services_win(lab, algorithm, weights):
+def test_services_win__partition_that_runs_them_gets_the_vote(lab, algorithm, weights):
     """After a restart of the arbiter, the side with the services wins a partition, as the outlook has said."""
     arbiter = lab.arbiter()
     cluster = _weigh(lab.cluster(nodes=len(weights), algorithm=algorithm), *weights)
@@ -57,7 +57,7 @@ def test_services_win(lab, algorithm, weights):
     )
 
 
-def test_services_win_after_takeover(lab):
+def test_services_win_after_takeover__next_arbiter_knows_the_weights(lab):
     """Another arbiter of the group takes over just as the network splits."""
     group = Group(lab, members=1).start()
     cluster = _weigh(group.cluster(host=group.host_list), 1, 1001)
@@ -65,7 +65,7 @@ def test_services_win_after_takeover(lab):
     split(cluster, 2, 1)
 
 
-def test_services_manager_never_started(lab):
+def test_services_manager_never_started__new_node_is_not_healthy(lab):
     """A new node is not healthy before Pacemaker has run there, unless no node uses it."""
     lab.arbiter()
     one, two = lab.cluster().nodes.values()
@@ -77,7 +77,7 @@ def test_services_manager_never_started(lab):
     wait_says(two, "has never run on this one", "systemctl start pacemaker")
 
 
-def test_services_series_of_changes(lab):
+def test_services_series_of_changes__expensive_probe_is_repeated_sooner(lab):
     """A probe that is expensive enough for a minute's pause is repeated sooner while its answer changes."""
     lab.arbiter()
     node = lab.cluster().nodes[1]
@@ -88,7 +88,7 @@ def test_services_series_of_changes(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_services_later_change(lab):
+def test_services_later_change__does_not_move_the_vote_during_a_split(lab):
     """Even without keep_active_partition, new weights and restarts do not move the vote during a partition."""
     arbiter = lab.arbiter()
     cluster = _weigh(lab.cluster(keep_active_partition=False), 1, 1001)
@@ -118,7 +118,7 @@ def test_services_yield_to_named_node(lab):
     split(cluster, 1, 2)
 
 
-def test_services_beside_upstream_device(lab):
+def test_services_beside_upstream_device__tie_breaker_decides_instead(lab):
     """One upstream device brings the tie-breaker back, and both nodes say so."""
     lab.arbiter()
     cluster = _weigh(lab.cluster(), 1, 1001)
@@ -132,7 +132,7 @@ def test_services_beside_upstream_device(lab):
     split(cluster, 1, 2)
 
 
-def test_services_broken_probe(lab):
+def test_services_broken_probe__is_reported_and_costs_only_the_preference(lab):
     """A probe that crashes, prints garbage or hangs costs only the preference, is reported, and leaves nothing
     behind."""
     lab.arbiter()
@@ -160,7 +160,7 @@ def test_services_broken_probe(lab):
     wait_says(two, "prints too much", command="doctor")
 
 
-def test_services_prober_dies(lab):
+def test_services_prober_dies__weight_is_unknown_until_it_is_replaced(lab):
     """The weight is unknown while the device's helper is stopped, and comes back after the helper was killed."""
     lab.arbiter()
     two = _weigh(lab.cluster(), 1, 1001).nodes[2]
@@ -174,7 +174,7 @@ def test_services_prober_dies(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
-def test_services_can_stop_arbiter(lab):
+def test_services_can_stop_arbiter__only_while_no_node_depends_on_it(lab):
     """The arbiter may be stopped while the cluster is whole, but not while a node depends on it."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -191,7 +191,7 @@ def test_services_can_stop_arbiter(lab):
 
 
 @pytest.mark.parametrize("idle, active", [([1], [2]), ([1, 2], [3, 4])], ids=["2", "4"])
-def test_services_unreachable(lab, idle, active):
+def test_services_unreachable__node_that_reaches_the_clients_wins(lab, idle, active):
     """With the guide's heuristic, the active side loses if only the other one reaches the clients, and wins if neither
     does."""
     guide = (SRC / "docs/howto/failover.md").read_text()
