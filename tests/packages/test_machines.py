@@ -30,6 +30,7 @@ def user_and_compiler_cache():
         install -d -m 777 /var/cache/ccache
         printf 'cache_dir = /var/cache/ccache\\numask = 0\\nhash_dir = false\\n' >/etc/ccache.conf
         ln -sf /usr/bin/ccache /usr/local/bin/gcc
+        .ci/packages format
         make deps"""
     )
 
