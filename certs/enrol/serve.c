@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "certs/enrol/serve.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -179,6 +180,7 @@ static enum q_err find_renewal(struct enrol_session *v, struct invitation *one)
     struct tls_peer_names *names = NULL;
     enum q_err err = check_certificate(v, &names);
 
+    assert(err != Q_OK || names != NULL);
     *one = (struct invitation){.created_ms = clock_wall_ms(), .expires_s = time(NULL)};
     snprintf(one->used_from, sizeof(one->used_from), "%s", v->setting->peer);
     if (err == Q_OK && (names->count != 1 || certs_name_problem(names->names[0]) != NULL))

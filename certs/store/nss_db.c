@@ -104,7 +104,9 @@ enum q_err nss_db_open(const char *dir, enum nss_db_access mode, struct nss_db *
     enum q_err err = Q_OK;
 
     *out = NULL;
-    if (db == NULL || (db->dir = strdup(dir)) == NULL || asprintf(&where, "sql:%s", dir) < 0)
+    if (db == NULL)
+        return certs_fail_memory(why);
+    if ((db->dir = strdup(dir)) == NULL || asprintf(&where, "sql:%s", dir) < 0)
         err = certs_fail_memory(why);
     else if (mode == NSS_DB_CHANGE)
         err = write_module_list(dir, why);

@@ -328,18 +328,21 @@ static int list(const struct node_certutil *call)
 /* Runs the script for -Q. The arguments after the options are the hosts, beginning with the arbiter. */
 static int quick_start(const struct node_certutil *call, int argc, char **argv)
 {
-    const char *const first[] = {
-        "sh",       "-c",      quick_start_script, argv[0], CERTS_ARBITER_NSS, CERTS_NODE_PARENT,
-        call->name, call->ssh, call->scp};
+    const char *arbiter_db = CERTS_ARBITER_NSS, *node_parent = CERTS_NODE_PARENT;
+    const char *const first[] = {"sh",        "-c",       quick_start_script, argv[0],  arbiter_db,
+                                 node_parent, call->name, call->ssh,          call->scp};
     const size_t count = ARRAY_COUNT(first);
     const char **words = calloc(count + (size_t)argc + 1, sizeof(*words));
+    int status;
 
     if (words != NULL) {
         memcpy(words, first, sizeof(first));
         memcpy(words + count, argv + optind, (size_t)(argc - optind) * sizeof(*words));
         execv("/bin/sh", (char **)(uintptr_t)words);
     }
-    return tool_fail_text(TOOL_FAILED, "Cannot run /bin/sh: %s", strerror(errno));
+    status = tool_fail_text(TOOL_FAILED, "Cannot run /bin/sh: %s", strerror(errno));
+    free(words);
+    return status;
 }
 
 /* --- Command line ---------------------------------------------------------------------------------- */

@@ -48,6 +48,7 @@ static bool grow(struct q_buf *buf, size_t size)
         return false;
     }
     if (buf->size > 0) {
+        assert(buf->data != NULL);
         memcpy(data, buf->data + buf->start, buf->size);
         explicit_bzero(buf->data + buf->start, buf->size); /* the buffer may hold a private key */
     }

@@ -11,8 +11,11 @@
 /* Hashes bytes. `hash` is HASH_START, or the result for the bytes before these. */
 static inline uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t size)
 {
-    for (size_t i = 0; i < size; i++)
+    for (size_t i = 0; i < size; i++) {
+        /* clang-tidy 14 takes all but the first byte of a wider array element for uninitialised. */
+        /* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult) */
         hash = (hash ^ ((const uint8_t *)bytes)[i]) * UINT64_C(0x100000001b3);
+    }
     return hash;
 }
 

@@ -289,8 +289,10 @@ void control_server_free(struct control_server *server)
 {
     if (server == NULL)
         return;
-    while (server->clients != NULL)
-        client_free(server->clients);
+    for (struct control_client *client = server->clients, *next; client != NULL; client = next) {
+        next = client->next;
+        client_free(client);
+    }
     loop_timer_close(&server->timer);
     if (server->fd >= 0) {
         qb_loop_poll_del(server->config.loop, server->fd);

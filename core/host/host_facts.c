@@ -80,7 +80,7 @@ static void find_host(enum conf_fact_kind kind, const char *name, struct conf_fa
     for (struct addrinfo *i = list; i != NULL && fact->address_count < CONF_FACT_ADDRESSES_MAX;
          i = i->ai_next)
         fact->address_count += from_sockaddr(i->ai_addr, &fact->addresses[fact->address_count]);
-    if (error == 0 && kind == CONF_FACT_HOST_NAME)
+    if (error == 0 && list != NULL && kind == CONF_FACT_HOST_NAME)
         error = getnameinfo(list->ai_addr, list->ai_addrlen, fact->text, CONF_FACT_TEXT_SIZE, NULL, 0,
                             NI_NAMEREQD);
     fact->found = error == 0 && fact->address_count > 0;

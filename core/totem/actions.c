@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include <assert.h>
 #include <stdarg.h>
 #include <string.h>
 
@@ -95,6 +96,7 @@ void act_change(struct totem *m, enum totem_change_kind kind, const struct totem
     struct totem_action *action;
     uint32_t *ids;
 
+    assert(members != NULL);
     for (size_t i = 0; i < 3; i++) {
         starts[i] = count;
         count += lists[i] != NULL ? lists[i]->count : 0;

@@ -76,7 +76,7 @@ enum q_err command_line_parse(struct command_line *line, const char *text)
         if (!copy_argument(&text, &to))
             goto fail;
     }
-    if (line->count > 0 && line->arguments[0][0] != '\0')
+    if (line->arguments[0] != NULL && line->arguments[0][0] != '\0')
         return Q_OK;
 fail:
     command_line_fini(line);

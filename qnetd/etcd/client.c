@@ -74,7 +74,7 @@ struct etcd_client {
     X(multi_setopt) X(multi_socket_action) X(slist_append) X(slist_free_all)
 /* clang-format on */
 
-#define DECLARE(name) __typeof__(curl_##name) *name;
+#define DECLARE(name) __typeof__(curl_##name) *(name);
 static struct {
     EACH_CURL_FUNCTION(DECLARE)
 } curl;

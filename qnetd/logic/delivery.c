@@ -497,13 +497,14 @@ static void refuse_rivals(struct cluster *cluster, const struct view *view, stru
     const struct view_partition *winner = &view->partitions[verdict->winner];
     const struct member *holder =
         extended_find_blocker(cluster, cluster_find_member(cluster, winner->lowest_reporting));
+    bool is_stale = view_refuses(view, winner);
 
-    cluster->waits_for_data = view_refuses(view, winner);
-    if (holder == NULL && !cluster->waits_for_data)
+    cluster->waits_for_data = is_stale;
+    if (holder == NULL && !is_stale)
         return;
     node_set_fini(&cluster->winner);
     *verdict = (struct verdict){.winner = VERDICT_NOBODY, .rank = VERDICT_NONE};
-    if (cluster->waits_for_data) {
+    if (is_stale) {
         cluster->waits_for = node_set_lowest(&cluster->agreement.freshness.current);
         stale_explain_refusal(cluster, verdict);
     } else {

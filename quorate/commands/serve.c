@@ -104,19 +104,23 @@ static int start_http(const struct serve_options *options, pid_t *http)
                                 NULL};
     char *const environment[] = {NULL};
     posix_spawn_file_actions_t actions;
-    int ends[2];
+    int ends[2], error;
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return -1;
     posix_spawn_file_actions_init(&actions);
-    errno = posix_spawn_file_actions_adddup2(&actions, ends[0], STDIN_FILENO);
-    if (errno == 0)
-        errno = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-    if (errno == 0)
-        errno = posix_spawn(http, PROGRAM_HTTP, &actions, NULL, (char *const *)(uintptr_t)argv, environment);
+    error = posix_spawn_file_actions_adddup2(&actions, ends[0], STDIN_FILENO);
+    if (error == 0)
+        error = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+    if (error == 0)
+        error = posix_spawn(http, PROGRAM_HTTP, &actions, NULL, (char *const *)(uintptr_t)argv, environment);
     posix_spawn_file_actions_destroy(&actions);
     close(ends[0]);
-    return errno != 0 || fcntl(ends[1], F_SETFL, O_NONBLOCK) != 0 ? -1 : ends[1];
+    if (error != 0) {
+        errno = error;
+        return -1;
+    }
+    return fcntl(ends[1], F_SETFL, O_NONBLOCK) != 0 ? -1 : ends[1];
 }
 
 /* Kills the HTTP process, and reports if it had crashed or hung. It prints its start-up errors itself. */

@@ -117,8 +117,10 @@ struct cpg *cpg_new(uint32_t node_id)
 
 static void free_group(struct cpg *cpg, struct cpg_group *group)
 {
-    while (!TAILQ_EMPTY(&group->conns))
-        cpg_conn_unjoin(cpg, TAILQ_FIRST(&group->conns));
+    for (struct cpg_conn *conn = TAILQ_FIRST(&group->conns), *next; conn != NULL; conn = next) {
+        next = TAILQ_NEXT(conn, in_group);
+        cpg_conn_unjoin(cpg, conn);
+    }
     group->member_count = 0;
     cpg_group_tidy(cpg, group);
 }

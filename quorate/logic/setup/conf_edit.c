@@ -459,7 +459,7 @@ static enum q_err plan(struct layout *layout, const struct conf_request *request
 
     if (err != Q_OK)
         return err;
-    if (strcmp(layout->items[PROVIDER].value, "corosync_votequorum") != 0)
+    if (!has(layout, PROVIDER) || strcmp(layout->items[PROVIDER].value, "corosync_votequorum") != 0)
         return q_fail(why, Q_ERR_INVALID, "It has no quorum section with provider: corosync_votequorum.");
     adopt_style(layout);
     if (request->action == CONF_REVERT)
