@@ -52,7 +52,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)$(if $(CONFIGURED_IN_PLACE),,/b
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all help deps format cases demo quick check check-ci check-sanitized check-packages check-all soak coverage bench \
+.PHONY: all help deps format tidy cases demo quick check check-ci check-sanitized check-packages check-all soak coverage bench \
     packages packages-arm64 static image release clean distclean namespaces test-build sanitized-build FORCE
 
 all: build/Makefile
@@ -70,6 +70,7 @@ sudo make demo          a real cluster loses its link, a node and its arbiter
                         (TIMELINE=ours or upstream: what those daemons do meanwhile)
 make demo               without root or namespaces, the arbiter alone
 make format             format the C and Python files
+sudo make tidy          run clang-tidy on the programs' code (FILES=...)
 make compile_commands.json
                         tell editors how the C files are compiled
 make cases              write what quorate says now into tests/cases
@@ -165,6 +166,13 @@ format:
 compile_commands.json: build/Makefile FORCE
 	+@$(SUB) -C build $@
 	@ln -sf build/$@ $@
+
+# FILES=... checks only those files.
+tidy:
+	@.ci/packages build tidy || (($$? == 3)) # without dpkg, the user has to install them
+	+@$(MAKE) --no-print-directory compile_commands.json
+	@set -o pipefail; $(if $(FILES),echo $(FILES),$(PYTHON) tests/lint/tree.py | grep '\.c$$' | grep -v '^tests/') | \
+	    xargs -n 1 -P $(JOBS) clang-tidy --quiet -p build 2>&1 | sed '/^[0-9]* warnings\? generated\.$$/d'
 
 # -- tests -----------------------------------------------------------------------------------------
 # This comes first, so that nothing is installed or built in vain.

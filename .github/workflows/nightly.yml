@@ -14,6 +14,8 @@ jobs:
       matrix:
         command:
           - make check-all
+          - make tidy
+          - make deps all CFLAGS='-O3 -flto=auto'
           - make test-build distcheck
           - make soak NAME=mixes
           - make soak NAME=sanitizers
