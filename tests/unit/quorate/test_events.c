@@ -231,8 +231,7 @@ TEST(doctor_reports_quorum_losses_for_one_day)
     lose_quorum(3);
     assert_int_equal(losses()->severity, SEVERITY_WARNING);
     assert_string_equal(losses()->what, "This node lost quorum 4 times in the last hour.");
-    assert_non_null(
-        strstr(losses()->remedy.text, "this warning ends at 08:00:20.")); /* minutes are not shown */
+    assert_non_null(strstr(losses()->remedy.text, "this warning ends at 09:00:20."));
     facts.now += 3600;
     assert_int_equal(losses()->severity, SEVERITY_ADVICE);
     facts.now += DAY_S;
@@ -277,7 +276,7 @@ TEST(events_of_earlier_boots_are_read_from_a_damaged_log)
     expect("node_rebooted", "n2 was rebooted.", "");
     expect("quorum_lost", "n2 lost quorum.", "n1 was missing.");
     expect("node_reset", "n2 started after it was fenced, crashed or lost power.",
-           "It had lost quorum at 08:00:04. n1 was missing.");
+           "It had lost quorum at 00:00:04. n1 was missing.");
     expect_no_more();
 }
 
