@@ -22,6 +22,16 @@
 
 typedef bool check_function(const struct facts *facts, struct finding *f);
 
+/* What it means that a check no longer reports a finding. */
+enum absence {
+    ABSENCE_UNKNOWN, /* the check lacks its input, or another finding hides this one */
+    ABSENCE_FIXED,
+    ABSENCE_REMOVED /* the subject is gone, or the finding is silenced */
+};
+
+/* Says why a finding about this service has gone. It is fixed only if the service is known to work. */
+enum absence absence_of_service(const struct facts *facts, enum check_id check, const char *name);
+
 /* Turns a daemon's condition into a finding, with its name and severity. */
 bool check_condition(const struct facts *facts, enum daemon_id daemon,
                      const struct condition_facts *condition, struct finding *f);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
@@ -342,4 +343,23 @@ void say_longer_token(const struct facts *facts, uint32_t token_ms, struct findi
         remedy_add(f, "SBD has to wait as long, so change it first.");
         say_sbd_timeouts(facts, watchdog_s, token_ms, f);
     }
+}
+
+enum absence absence_of_service(const struct facts *facts, enum check_id check, const char *name)
+{
+    const struct services_report *report = &facts->services;
+
+    if (check == CHECK_NO_TAKEOVER && takeover_has_known_cause(facts))
+        return ABSENCE_UNKNOWN;
+    for (uint32_t i = 0; i < report->summary_count; i++) {
+        enum service_state state;
+
+        if (strcmp(report->summaries[i].name, name) != 0)
+            continue;
+        state = outages_state(facts, &report->summaries[i]);
+        if (state == SERVICE_DISABLED)
+            return ABSENCE_REMOVED;
+        return state == SERVICE_RUNNING ? ABSENCE_FIXED : ABSENCE_UNKNOWN;
+    }
+    return strcmp(report->manager, name) == 0 ? ABSENCE_FIXED : ABSENCE_REMOVED;
 }

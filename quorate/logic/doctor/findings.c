@@ -6,8 +6,6 @@
 
 #include "common/base/array.h"
 #include "common/base/text.h"
-#include "quorate/logic/doctor/outages.h"
-#include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/services.h"
@@ -651,24 +649,6 @@ static enum absence absence_of_cluster(const struct arbiter_facts *arbiter, cons
     return arbiter->is_ours && arbiter->etcd_problem[0] == '\0' ? ABSENCE_REMOVED : ABSENCE_UNKNOWN;
 }
 
-/* Says why a service's finding has gone. The alert ends only if the service works, or has been disabled. */
-static enum absence absence_of_service(const struct facts *facts, const char *name)
-{
-    const struct services_report *report = &facts->services;
-
-    for (uint32_t i = 0; i < report->summary_count; i++) {
-        enum service_state state;
-
-        if (strcmp(report->summaries[i].name, name) != 0)
-            continue;
-        state = outages_state(facts, &report->summaries[i]);
-        if (state == SERVICE_DISABLED)
-            return ABSENCE_REMOVED;
-        return state == SERVICE_RUNNING ? ABSENCE_FIXED : ABSENCE_UNKNOWN;
-    }
-    return strcmp(report->manager, name) == 0 ? ABSENCE_FIXED : ABSENCE_REMOVED;
-}
-
 static enum absence find_absence(const struct facts *facts, const struct findings *findings, const char *name,
                                  const char *subject)
 {
@@ -691,10 +671,8 @@ static enum absence find_absence(const struct facts *facts, const struct finding
         return ABSENCE_REMOVED;
     if (check.subject == SUBJECT_CLUSTER)
         return absence_of_cluster(&facts->arbiter, &check, subject);
-    if (check.check == check_takeover && takeover_has_known_cause(facts))
-        return ABSENCE_UNKNOWN;
     if (check.subject == SUBJECT_SERVICE)
-        return absence_of_service(facts, subject);
+        return absence_of_service(facts, check.id, subject);
     if (check.subject == SUBJECT_NODE && f.subject.node == NULL)
         return ABSENCE_REMOVED;
     if (check.subject == SUBJECT_NODE && !f.subject.node->is_member && check.check != check_cannot_fence)

@@ -52,12 +52,6 @@ enum check_id findings_check_id(const char *name);
 /* Returns the name of a check, or "" for CHECK_NONE. */
 const char *findings_check_name(enum check_id check);
 
-enum absence {
-    ABSENCE_UNKNOWN, /* the check lacks its input, or another finding hides this one */
-    ABSENCE_FIXED,
-    ABSENCE_REMOVED /* the subject is gone, or the finding is silenced */
-};
-
 /*
  * Returns what it means that this finding is not among the problems. `subject` is "" if the check has none.
  */
