@@ -66,7 +66,8 @@ enum service_state outages_state(const struct facts *facts, const struct service
     if (service_has_no_place(&facts->services, service) &&
         findings_is_silenced_by_name(facts, findings_check_name(CHECK_SERVICE_STOPPED), service->name))
         return SERVICE_DISABLED;
-    if (waits_for_its_node(facts, issue))
+    /* A service that another node is starting is evidently not tied to the node that is away. */
+    if (services_present_nodes(facts, service) == 0 && waits_for_its_node(facts, issue))
         return SERVICE_STOPPED;
     context.quorate_s = facts->now - services_quorum_since(facts);
     context.accepted_s = accepted_s(facts, service);
