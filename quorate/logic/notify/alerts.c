@@ -431,16 +431,15 @@ static void note_open_question(struct alerts *alerts, const struct alert *leader
         alerts->owes_follow_up = true;
 }
 
-/* Returns whether the services have settled without an outage, and no other message is about to say so. */
+/* Returns whether the services have settled, and no message about the end of an outage is going to say so. */
 static bool can_follow_up(const struct alerts *alerts, const struct facts *facts)
 {
     for (const struct alert *alert = alerts->list; alert < alerts->list + alerts->count; alert++) {
-        if (alert->told == PRIORITY_URGENT && !alert_is_about_cluster(alert))
+        if (alert->told == PRIORITY_URGENT && alert->seen < alert->told && !alert_is_about_cluster(alert))
             return false;
     }
     return !alerts->is_changing && outages_are_settled(facts) &&
-           outages_list(facts, STATES(SERVICE_RUNNING)).count > 0 &&
-           outages_list(facts, STATES(SERVICE_DOWN)).count == 0;
+           outages_list(facts, STATES(SERVICE_RUNNING)).count > 0;
 }
 
 /* Returns the follow-up if it is due, or NULL. */
@@ -456,7 +455,9 @@ static const struct alert *find_follow_up(struct alerts *alerts, const struct fa
     running = outages_list(facts, STATES(SERVICE_RUNNING));
     alerts->owes_follow_up = false;
     *follow_up = (struct alert){.told = PRIORITY_DEFAULT, .news = PRIORITY_DEFAULT};
-    if (running.count > FINDINGS_SHOWN_MAX)
+    if (outages_list(facts, STATES(SERVICE_DOWN)).count > 0)
+        SAY(follow_up->title, "Some services are running, but not all");
+    else if (running.count > FINDINGS_SHOWN_MAX)
         SAY(follow_up->title, "%u services are running", running.count);
     else
         SAY(follow_up->title, "%s %s running", running.text, running.count == 1 ? "is" : "are");

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The message about alerts that have changed. Pure. A lock screen shows only its title and a line or two. So
- * the title is the cause. The first line says where the services run or, on an arbiter, who has the vote. The
- * second has details and one action, and the rest names other alerts. Details give way if there is no room.
+ * the title says what happened, and the first line has the cause and one action. The next line says where the
+ * services run, if that is settled, and the rest names other alerts. Details give way if there is no room.
  */
 #ifndef QUORATE_QUORATE_NOTICE_H
 #define QUORATE_QUORATE_NOTICE_H
