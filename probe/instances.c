@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "probe/pacemaker.h"
 
@@ -71,14 +72,17 @@ static json_t *map_monitors(const struct state *state)
 
 /* ---- instances ---- */
 
-/* Returns the timeout of the first <op> or <nvpair> that the XPath selects, or 0 if there is none. */
-static int first_timeout_s(xmlDoc *cib, const char *path)
+/* Returns the longest timeout in the operations or name-value pairs that the path selects, or 0. */
+static int longest_timeout_s(xmlDoc *cib, const char *path)
 {
     xmlNodeSet *set = xml_select(cib, path);
-    const xmlNode *first = set->nodeNr > 0 ? set->nodeTab[0] : NULL;
-    int timeout_s =
-        cib_duration_s(xml_attribute(first, xml_has(first, "name", "timeout") ? "value" : "timeout"));
+    int timeout_s = 0;
 
+    for (int i = 0; i < set->nodeNr; i++) {
+        const char *attribute = xml_has(set->nodeTab[i], "name", "timeout") ? "value" : "timeout";
+
+        timeout_s = MAX(timeout_s, cib_duration_s(xml_attribute(set->nodeTab[i], attribute)));
+    }
     xmlXPathFreeNodeSet(set);
     return timeout_s;
 }
@@ -100,11 +104,11 @@ static int operation_timeout_s(const struct state *state, const xmlNode *resourc
             RESOURCES
             "//*[@id='%.255s']/operations/op[@name='%s']/descendant-or-self::*[@timeout or @name='timeout']",
             owners[i], action);
-        timeout_s = first_timeout_s(state->cib, path);
+        timeout_s = longest_timeout_s(state->cib, path);
     }
     if (timeout_s <= 0)
-        timeout_s = first_timeout_s(state->cib,
-                                    "/cib/configuration/op_defaults/*[not(rule)]/nvpair[@name='timeout']");
+        timeout_s = longest_timeout_s(state->cib,
+                                      "/cib/configuration/op_defaults/*[not(rule)]/nvpair[@name='timeout']");
     return timeout_s > 0 ? timeout_s : DEFAULT_TIMEOUT_S;
 }
 
@@ -168,6 +172,15 @@ json_t *instances_list(const struct state *state)
 
 /* ---- failures ---- */
 
+/* Returns whether a monitor of the resource has timed out. */
+static bool has_hung(const struct state *state, const xmlNode *history)
+{
+    return xml_exists(
+        state->status,
+        "/*/failures/failure[starts-with(@op_key, '%s_monitor_') and starts-with(@status, 'Timed')]",
+        xml_attribute(history, "id"));
+}
+
 static bool has_failed_start(const xmlNode *history)
 {
     for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
@@ -205,6 +218,9 @@ json_t *instances_list_failures(const struct state *state)
         answer_set(failure, "node", host_name(state, history->parent));
         json_object_set_new(failure, "time", json_integer(history_last_failure(history)));
         json_object_set_new(failure, "start", json_boolean(has_failed_start(history)));
+        if (has_hung(state, history))
+            json_object_set_new(failure, "timeout_s",
+                                json_integer(operation_timeout_s(state, resource, "monitor")));
         json_array_append_new(failures, failure);
     }
     return failures;

@@ -32,7 +32,7 @@ void services_summarise(struct services_report *report)
         if (has_wanted_role && instance->state == INSTANCE_RUNNING && service->issue != SERVICES_NO_INDEX)
             instance->state = INSTANCE_UNPROVEN;
         if (has_wanted_role || instance->state == INSTANCE_STARTING || instance->state == INSTANCE_PROMOTING)
-            service->nodes[instance->state] |= services_node_bit(instance->node);
+            service->nodes[instance->state] |= instance->node_bit;
     }
 }
 

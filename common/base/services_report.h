@@ -146,6 +146,8 @@ struct service {
 
     /* ---- only for an instance ---- */
     enum instance_state state;
+    /* The node's bit in the masks of a summary. Remote nodes share the bits that no member uses. */
+    uint64_t node_bit;
     /* Nothing would start this instance elsewhere. */
     bool is_unmanaged;
     /* The shortest interval of the monitors that check this instance now; 0 if there is none. */
@@ -167,6 +169,10 @@ struct service_failure {
     int64_t time;
     /* A start or promotion has failed, not a running instance. */
     bool is_of_start;
+    /* The monitor's timeout, if the monitor has failed by running into it; otherwise 0. */
+    uint32_t timeout_s;
+    /* The node's bit in the masks of a summary. */
+    uint64_t node_bit;
 };
 
 /* Everything that decides a service's state. All instances of a clone or bundle are one service. */
@@ -285,7 +291,7 @@ uint64_t service_nodes(const struct service_summary *service);
 /* Returns whether the service merely has no node to run on. It has not failed, and is not being started. */
 bool service_has_no_place(const struct services_report *report, const struct service_summary *service);
 
-/* Returns the bit for an index into `nodes`. In a cluster of 64 nodes, remote nodes share the last bit. */
+/* Returns the bit for an index into `nodes`. */
 static inline uint64_t services_node_bit(uint32_t node)
 {
     return UINT64_C(1) << (node < SERVICES_NODES_MAX ? node : SERVICES_NODES_MAX - 1);

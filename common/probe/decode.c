@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "common/base/hash.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/probe/probe.h"
@@ -60,6 +61,18 @@ static bool add_node(json_t *json, struct decoder *decoder)
     return true;
 }
 
+/*
+ * Returns a node's bit. A remote node gets a spare bit by its name, so that it keeps the bit in each answer.
+ */
+static uint64_t bit_of(const struct services_report *report, const char *name)
+{
+    uint32_t index = services_node_index(report, name);
+
+    if (index == report->node_count && index < SERVICES_NODES_MAX)
+        index += hash_bytes_32(name, strlen(name)) % (SERVICES_NODES_MAX - index);
+    return services_node_bit(index);
+}
+
 static bool read_instance_state(json_t *json, struct service *instance)
 {
     static const char *const actions[] = {"", "start", "promote", "stop", NULL};
@@ -99,7 +112,8 @@ static bool add_instance(json_t *json, struct decoder *decoder)
     *instance = (struct service){.node = services_node_index(report, node),
                                  .summary = find_summary(decoder, service != NULL ? service : name),
                                  .is_promoted = is_promoted,
-                                 .is_unmanaged = is_unmanaged};
+                                 .is_unmanaged = is_unmanaged,
+                                 .node_bit = bit_of(report, node)};
     COPY(instance->name, name);
     report->service_count++;
     return read_instance_state(json, instance) && instance->summary != SERVICES_NO_INDEX &&
@@ -167,13 +181,13 @@ static bool add_failure(json_t *json, struct decoder *decoder)
 {
     struct services_report *report = decoder->report;
     const char *name, *node;
-    int is_of_start = false;
+    int is_of_start = false, timeout_s = 0;
     json_int_t time;
     uint32_t index;
 
-    if (json_unpack(json, "{s:s, s:s, s:I, s?b}", "name", &name, "node", &node, "time", &time, "start",
-                    &is_of_start) != 0 ||
-        time < 0)
+    if (json_unpack(json, "{s:s, s:s, s:I}", "name", &name, "node", &node, "time", &time) != 0 ||
+        json_unpack(json, "{s?b, s?i}", "start", &is_of_start, "timeout_s", &timeout_s) != 0 || time < 0 ||
+        timeout_s < 0)
         return false;
     index = find_summary(decoder, name);
     if (index == SERVICES_NO_INDEX || report->failure_count == SERVICES_MAX)
@@ -183,7 +197,9 @@ static bool add_failure(json_t *json, struct decoder *decoder)
         (struct service_failure){.summary = index,
                                  .node = services_node_index(report, node),
                                  .time = time,
-                                 .is_of_start = is_of_start};
+                                 .is_of_start = is_of_start,
+                                 .timeout_s = (uint32_t)timeout_s,
+                                 .node_bit = bit_of(report, node)};
     return true;
 }
 

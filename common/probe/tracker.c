@@ -11,9 +11,11 @@
  *     failed_on       the node of the latest failure; present while the service is unproven
  *     failed_ms       the first failure since the service was last proven
  *     keeps_failing   see rule 2 in tracker.h
+ *     hang_s          the timeout that a monitor has run into since the service was last proven
+ *     observed_ms     when the service's state was last known
  *     is_monitored    an instance has been seen with a monitor
  *     instances       for each running instance, since when it is unproven; or true if it is proven
- *     deadlines       when the service's start and its promotion time out
+ *     deadlines       when the start and the promotion of each of the service's resources time out
  *     is_forfeited    see rule 4 in tracker.h
  *     waits           the milliseconds spent waiting for each service's operations
  */
@@ -101,7 +103,6 @@ static uint32_t get_node(const struct step *step, const json_t *entry, const cha
 static void end_wait(json_t *entry)
 {
     json_object_del(entry, "pending_ms");
-    json_object_del(entry, "deadlines");
     json_object_del(entry, "waits");
 }
 
@@ -140,7 +141,7 @@ static void note_failure(struct step *step, const struct service_failure *failur
     if (notes->latest_failure == NULL || failure->time > notes->latest_failure->time)
         notes->latest_failure = failure;
     if (llabs(step->wall_s - failure->time) < SERVICES_PENDING_S)
-        notes->suspect_nodes |= services_node_bit(failure->node);
+        notes->suspect_nodes |= failure->node_bit;
     if (remember_failure(notes->entry, failure) && !is_simultaneous)
         return;
     /* The failure is younger than the last answer that lacked it, whatever the other node's clock says. */
@@ -148,7 +149,7 @@ static void note_failure(struct step *step, const struct service_failure *failur
         age_ms = MIN(age_ms, step->now_ms - get(step->record, "current_ms", 0));
     if (is_running && age_ms > PENDING_MS + notes->monitor_s * INT64_C(1000))
         return;
-    notes->failed_nodes |= services_node_bit(failure->node);
+    notes->failed_nodes |= failure->node_bit;
     if (notes->new_failure == NULL || failure->time > notes->new_failure->time) {
         notes->new_failure = failure;
         /* An old failure may have been followed by a good run, so a series of failures starts only now. */
@@ -167,6 +168,7 @@ static void count_failure(const struct step *step, const struct notes *notes)
     if (notes->new_failure_ms - first_ms >= PENDING_MS)
         set_flag(entry, "keeps_failing");
     set(entry, "failed_ms", first_ms);
+    set(entry, "hang_s", MAX(get(entry, "hang_s", 0), notes->new_failure->timeout_s));
     set_node(step, entry, "failed_on", notes->new_failure->node);
 }
 
@@ -178,7 +180,7 @@ static int64_t time_to_prove_ms(const json_t *entry, const struct service *insta
 
     if (interval_s == 0 && has(entry, "is_monitored"))
         interval_s = FIRST_MONITOR_S;
-    return (interval_s + MONITOR_MARGIN_S) * 1000;
+    return (interval_s + get(entry, "hang_s", 0) + MONITOR_MARGIN_S) * 1000;
 }
 
 /* Decides whether an instance that the manager calls running is proven. */
@@ -186,15 +188,14 @@ static void follow_running_instance(struct step *step, struct service *instance)
 {
     const struct service_summary *service = &step->report->summaries[instance->summary];
     struct notes *notes = &step->notes[instance->summary];
-    uint64_t bit = services_node_bit(instance->node);
-    char key[SERVICES_NAME_SIZE + SERVICES_TEXT_SIZE + 4];
+    uint64_t bit = instance->node_bit;
+    char key[2 * SERVICES_NAME_SIZE];
     const json_t *before = NULL;
     int64_t since_ms = step->now_ms;
     bool needs_proof =
         has(notes->entry, "failed_on") || notes->new_failure != NULL || (notes->suspect_nodes & bit) != 0;
 
-    snprintf(key, sizeof(key), "%d %s %s", instance->is_promoted, instance->name,
-             step->report->nodes[instance->node].name);
+    snprintf(key, sizeof(key), "%d %s %" PRIx64, instance->is_promoted, instance->name, bit);
     if ((notes->failed_nodes & bit) == 0)
         before = json_object_get(json_object_get(notes->entry, "instances"), key);
     if (before != NULL) {
@@ -225,21 +226,25 @@ static void follow_instance(struct step *step, struct service *instance)
         set_node(step, entry, "failed_on", instance->node);
 }
 
+static void add_issue(struct services_report *report, uint32_t index, enum service_cause cause, uint32_t node)
+{
+    struct service *issue = &report->issues[report->issue_count];
+
+    if (report->issue_count == SERVICES_MAX)
+        return;
+    *issue = (struct service){.node = node, .summary = index, .cause = cause};
+    memcpy(issue->name, report->summaries[index].name, sizeof(issue->name));
+    report->summaries[index].issue = report->issue_count++;
+}
+
 /* Gives an issue to a service that the manager calls running, but that is unproven. */
 static void add_unproven_issue(struct step *step, uint32_t index)
 {
-    struct services_report *report = step->report;
-    struct service *issue = &report->issues[report->issue_count];
     const struct notes *notes = &step->notes[index];
 
     if (!has(notes->entry, "failed_on") && notes->latest_failure != NULL)
         set_node(step, notes->entry, "failed_on", notes->latest_failure->node);
-    if (report->issue_count == SERVICES_MAX)
-        return;
-    *issue = (struct service){
-        .node = get_node(step, notes->entry, "failed_on"), .summary = index, .cause = CAUSE_RESTARTING};
-    memcpy(issue->name, report->summaries[index].name, sizeof(issue->name));
-    report->summaries[index].issue = report->issue_count++;
+    add_issue(step->report, index, CAUSE_RESTARTING, get_node(step, notes->entry, "failed_on"));
 }
 
 /* ---- waiting ---- */
@@ -267,12 +272,38 @@ static void follow_issue(struct step *step, struct service *issue)
     issue->pending_s = MAX(issue->pending_s, (uint32_t)((step->now_ms - since_ms) / 1000));
 }
 
+/* Ends a series of failures if the service may have been proven while nobody was looking. */
+static void note_observation(const struct step *step, const struct service_summary *service,
+                             const struct notes *notes)
+{
+    bool is_running = (service->nodes[INSTANCE_RUNNING] | service->nodes[INSTANCE_UNPROVEN]) != 0;
+    int64_t gap_ms = step->now_ms - get(notes->entry, "observed_ms", step->now_ms);
+
+    if (gap_ms > PENDING_MS + notes->monitor_s * INT64_C(1000))
+        end_series_of_failures(notes->entry);
+    if (!step->report->is_outdated && (is_running || service->issue != SERVICES_NO_INDEX))
+        set(notes->entry, "observed_ms", step->now_ms);
+}
+
+/* Returns whether the service has instances, but none that runs or may run. */
+static bool has_only_inactive_instances(const struct service_summary *service)
+{
+    const uint64_t *nodes = service->nodes;
+
+    return (nodes[INSTANCE_RUNNING] | nodes[INSTANCE_UNPROVEN] | nodes[INSTANCE_UNMONITORED]) == 0 &&
+           (nodes[INSTANCE_STARTING] | nodes[INSTANCE_STOPPING] | nodes[INSTANCE_FAILED]) != 0;
+}
+
 static void follow_service(struct step *step, uint32_t index)
 {
     struct service_summary *service = &step->report->summaries[index];
     struct notes *notes = &step->notes[index];
 
     json_object_set_new(notes->entry, "instances", notes->next_instances);
+    note_observation(step, service, notes);
+    /* A custom probe may list a failed instance, and no issue. */
+    if (service->issue == SERVICES_NO_INDEX && !service->is_disabled && has_only_inactive_instances(service))
+        add_issue(step->report, index, CAUSE_STARTING, step->report->node_count);
     if (notes->new_failure != NULL && !notes->has_survivor)
         count_failure(step, notes);
     if (service->issue == SERVICES_NO_INDEX)
@@ -283,6 +314,7 @@ static void follow_service(struct step *step, uint32_t index)
     } else if ((service->nodes[INSTANCE_RUNNING] & ~service->nodes[INSTANCE_UNPROVEN]) != 0) {
         /* On at least one node, every part of the service is proven. */
         json_object_del(notes->entry, "failed_on");
+        json_object_del(notes->entry, "hang_s");
         end_series_of_failures(notes->entry);
     } else if (service->nodes[INSTANCE_UNPROVEN] != 0) {
         add_unproven_issue(step, index);
@@ -295,18 +327,22 @@ static void follow_service(struct step *step, uint32_t index)
 /* Times a start or promotion from when it is first seen. An attempt on another node gets no new deadline. */
 static void follow_operation(struct step *step, const struct service *instance)
 {
-    const char *action = instance->state == INSTANCE_STARTING ? "start" : "promote";
     struct notes *notes = &step->notes[instance->summary];
+    bool is_retry = (notes->suspect_nodes & instance->node_bit) != 0 && notes->latest_failure->is_of_start;
+    char key[2 * SERVICES_NAME_SIZE];
     json_t *deadlines;
 
-    if ((instance->state != INSTANCE_STARTING && instance->state != INSTANCE_PROMOTING) ||
-        !has(notes->entry, "pending_ms"))
+    if (instance->state != INSTANCE_STARTING && instance->state != INSTANCE_PROMOTING)
         return;
     notes->is_in_flight = true;
     deadlines = child(notes->entry, "deadlines");
-    if (!has(deadlines, action))
-        set(deadlines, action, step->now_ms + instance->timeout_s * INT64_C(1000));
-    if (step->now_ms >= get(deadlines, action, 0))
+    snprintf(key, sizeof(key), "%s %s", instance->state == INSTANCE_STARTING ? "start" : "promote",
+             instance->name);
+    if (is_retry)
+        set(deadlines, key, step->now_ms);
+    else if (!has(deadlines, key))
+        set(deadlines, key, step->now_ms + instance->timeout_s * INT64_C(1000));
+    if (step->now_ms >= get(deadlines, key, 0))
         set_flag(notes->entry, "is_forfeited");
 }
 
@@ -387,6 +423,7 @@ static json_t *find_entries(struct step *step, json_t *entries)
         if (has(kept, name) || !(report->is_stopped || report->is_outdated))
             continue;
         end_wait(entry);
+        json_object_del(entry, "deadlines");
         json_object_del(entry, "instances");
         json_object_set(kept, name, entry);
     }
@@ -414,6 +451,8 @@ static void apply_rules(struct step *step)
     for (uint32_t i = 0; i < report->service_count; i++)
         follow_operation(step, &report->services[i]);
     for (uint32_t i = 0; i < report->summary_count; i++) {
+        if (!step->notes[i].is_in_flight && !has(step->notes[i].entry, "pending_ms"))
+            json_object_del(step->notes[i].entry, "deadlines");
         count_wait(step, i);
         report_waits(step, i);
     }

@@ -8,9 +8,9 @@
  *
  * 1. A service that has failed is unproven, wherever it starts next, until an instance has outlived the
  *    shortest monitor interval of its role. The failure of a replica, or of one instance of a clone, leaves
- *    only that instance unproven.
+ *    only that instance unproven. If the service has hung, it must outlive the monitor's timeout as well.
  * 2. A service keeps failing if it fails again SERVICES_PENDING_S or more after its first failure, without
- *    having been proven in between.
+ *    having been proven in between. A long time in which nobody has seen the service ends such a series.
  * 3. A service is pending for as long as it does not run. The time in which an unproven instance runs does
  *    not count, so a good recovery is no outage, however long the interval.
  * 4. The time that a pending service spends waiting for a start or promotion is noted, so that the

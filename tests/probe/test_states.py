@@ -316,6 +316,12 @@ def test_failure_is_listed_with_its_time(probe):
     assert failures == [{"name": "db", "node": "n1", "time": 1700000000, "start": False}]
 
 
+def test_failure_by_a_hung_monitor_has_its_timeout(probe):
+    time_out = """cibadmin --modify -o status -X '<lrm_rsc_op id="db_monitor_10000" op-status="2" rc-code="1"/>'"""
+    answer = probe(MONITORED.replace('"10s"', '"10s" timeout="45s"'), then=[time_out, *_has_failed(1)])
+    assert answer["failures"][0]["timeout_s"] == 45
+
+
 def test_each_instance_has_the_shortest_monitor_of_its_role(probe):
     monitors = """<op id="a" name="monitor" interval="7s"/><op id="b" name="monitor" interval="2min" role="Promoted"/>
     <op id="c" name="monitor" interval="PT1H" role="Promoted"/>"""

@@ -178,3 +178,31 @@ TEST(proof_waits_for_a_delayed_first_monitor)
     assert_string_equal(state_at(150, RUNS(INSTANCE(n1, 0))), "unproven");
     assert_string_equal(state_at(155, RUNS(INSTANCE(n1, 10))), "running");
 }
+
+TEST(service_that_has_hung_must_outlive_the_monitors_timeout_too)
+{
+    answer(100, RUNS(INSTANCE(
+                    n1, 10)) ", 'failures': [{'name': 'db', 'node': 'n1', 'time': 100, 'timeout_s': 20}]");
+    assert_string_equal(state_at(139, RUNS(INSTANCE(n1, 10))), "unproven");
+    assert_string_equal(state_at(140, RUNS(INSTANCE(n1, 10))), "running");
+}
+
+TEST(two_failures_with_a_long_unobserved_time_between_them_are_no_outage)
+{
+    answer(100, RUNS(INSTANCE(n1, 10)) FAILED(n1, 100));
+    assert_string_equal(state_at(700, RUNS(INSTANCE(n1, 10)) FAILED(n1, 690)), "unproven");
+}
+
+#define REMOTE(node) "{'name': 'db', 'node': '" #node "', 'remote': true}"
+
+TEST(failure_on_one_remote_node_leaves_a_clone_running_on_another)
+{
+    answer(100, RUNS(REMOTE(r1) "," REMOTE(r2)));
+    assert_string_equal(state_at(105, RUNS(REMOTE(r1) "," REMOTE(r2)) FAILED(r1, 103)), "running");
+}
+
+TEST(failed_instance_without_an_issue_becomes_an_outage)
+{
+    answer(100, RUNS("{'name': 'db', 'node': 'n1', 'failed': true}"));
+    assert_string_equal(state_at(220, RUNS("{'name': 'db', 'node': 'n1', 'failed': true}")), "down");
+}
