@@ -443,7 +443,7 @@ static void append_service_events(const struct facts *facts, size_t *next, int64
         const struct service_event *event = &history->events[*next];
         struct event described;
 
-        if (event->is_unplaced && may_be_unplaced(facts, event->service))
+        if ((event->view == SERVICE_VIEW_UNPLACED_ACCEPTED) != may_be_unplaced(facts, event->service))
             continue;
         service_history_describe(event, &described);
         q_json_append(array, json_from_event(&described));
@@ -456,7 +456,7 @@ static size_t first_service_event(const struct facts *facts)
     const struct service_history *history = facts->service_history;
     size_t first = history != NULL ? history->event_count : 0;
 
-    while (first > 0 && history->event_count - first < EVENTS_MAX &&
+    while (first > 0 && history->event_count - first < (size_t)SERVICE_VIEW_COUNT * EVENTS_MAX &&
            history->events[first - 1].time_ms / 1000 > facts->now - DAY_S)
         first--;
     return first;

@@ -49,9 +49,14 @@ static void log_service(struct update *update, const struct service_summary *ser
     const struct services_report *report = update->report;
     enum service_state state = service_state(report, service, update->context);
     const char *node = "";
+    uint64_t running = 0;
 
-    for (uint32_t i = 0; i < report->node_count && state == SERVICE_RUNNING; i++) {
-        if (service_nodes(service) == services_node_bit(i))
+    if (state == SERVICE_RUNNING)
+        running = service->nodes[INSTANCE_RUNNING];
+    else if (state == SERVICE_UNPROVEN)
+        running = service->nodes[INSTANCE_UNPROVEN];
+    for (uint32_t i = 0; i < report->node_count; i++) {
+        if (running == services_node_bit(i))
             node = report->nodes[i].name;
     }
     if (state == SERVICE_DOWN && service_has_no_place(report, service))

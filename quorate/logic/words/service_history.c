@@ -29,37 +29,29 @@ static size_t index_after(const struct service_history *history, int64_t time_ms
     return i;
 }
 
-/* Returns the recorded event of this kind, time, service and node, or NULL. */
-static struct service_event *find_event(const struct service_history *history,
-                                        const struct service_event *like)
+static bool has_event(const struct service_history *history, const struct service_event *like)
 {
     for (size_t i = index_after(history, like->time_ms);
          i > 0 && history->events[i - 1].time_ms == like->time_ms; i--) {
-        struct service_event *event = &history->events[i - 1];
+        const struct service_event *event = &history->events[i - 1];
 
-        if (event->kind == like->kind && strcmp(event->service, like->service) == 0 &&
-            strcmp(event->node, like->node) == 0)
-            return event;
+        if (event->kind == like->kind && event->view == like->view &&
+            strcmp(event->service, like->service) == 0 && strcmp(event->node, like->node) == 0)
+            return true;
     }
-    return NULL;
+    return false;
 }
 
-/*
- * Adds an event, or updates it if it is known. Each new writer repeats the failures that the manager lists.
- */
+/* Adds an event, unless it is known. Each new writer repeats the failures that the manager lists. */
 static void put_event(struct service_history *history, struct service_event event, const char *service,
                       const char *node)
 {
-    struct service_event *known;
     size_t i;
 
     SAY(event.service, "%s", service);
     SAY(event.node, "%s", node);
-    known = find_event(history, &event);
-    if (known != NULL) {
-        known->is_unplaced = event.is_unplaced;
+    if (has_event(history, &event))
         return;
-    }
     if (history->event_count == SERVICE_EVENTS_MAX)
         ARRAY_REMOVE(history->events, history->event_count, 0);
     i = index_after(history, event.time_ms);
@@ -112,50 +104,69 @@ static void append_change(struct service_timeline *timeline, struct service_chan
         timeline->count = 0;
 }
 
-static void note_outage(struct service_history *history, struct service_timeline *timeline, bool is_unplaced)
+/*
+ * Ends an outage. A restart that has since been proven counts from its own time, not from that of the proof.
+ */
+static void end_outage(struct service_history *history, struct service_timeline *timeline,
+                       enum service_view view, struct service_change change, const char *node)
 {
-    struct service_event event = {.kind = EVENT_SERVICE_DOWN, .is_late = timeline->was_found_interrupted};
+    struct service_outage *outage = &timeline->outages[view];
+    struct service_event end = {
+        .time_ms = change.time_ms, .kind = EVENT_SERVICE_DISABLED, .view = view, .is_late = outage->has_gap};
 
-    if (timeline->outage_ms == 0) {
-        timeline->outage_ms = timeline->interrupted_ms;
-        timeline->is_only_unplaced = true;
+    if (change.state == SERVICE_RUNNING)
+        end.kind = EVENT_SERVICE_UP;
+    if (change.state == SERVICE_RUNNING && timeline->restarted_ms != 0)
+        end.time_ms = timeline->restarted_ms;
+    end.duration_ms = end.time_ms - outage->began_ms;
+    put_event(history, end, timeline->name, node);
+}
+
+/* Begins or ends an outage in one view. The timeline does not have the change yet. */
+static void follow_outage(struct service_history *history, struct service_timeline *timeline,
+                          enum service_view view, struct service_change change, const char *node)
+{
+    struct service_outage *outage = &timeline->outages[view];
+    bool has_run_for_long = timeline->restarted_ms != 0 &&
+                            change.time_ms - timeline->restarted_ms > SERVICES_PENDING_S * INT64_C(1000);
+
+    if (change.is_unplaced && view == SERVICE_VIEW_UNPLACED_ACCEPTED)
+        change.state = SERVICE_DISABLED;
+    if (change.state == SERVICE_RUNNING || change.state == SERVICE_DISABLED) {
+        if (outage->began_ms != 0)
+            end_outage(history, timeline, view, change, node);
+        *outage = (struct service_outage){0};
+    } else if (change.state == SERVICE_UNKNOWN || change.state == SERVICE_STOPPED) {
+        outage->interrupted_ms = 0;
+        outage->has_gap |= change.state == SERVICE_UNKNOWN && outage->began_ms != 0;
+    } else if (outage->interrupted_ms == 0 || has_run_for_long) {
+        outage->interrupted_ms = change.time_ms;
+        outage->follows_gap =
+            timeline->count == 0 || timeline->changes[timeline->count - 1].state == SERVICE_UNKNOWN;
     }
-    timeline->is_only_unplaced &= is_unplaced;
-    event.time_ms = timeline->outage_ms;
-    event.is_unplaced = timeline->is_only_unplaced;
-    put_event(history, event, timeline->name, "");
+    if (change.state == SERVICE_DOWN && outage->began_ms == 0) {
+        struct service_event begin = {.time_ms = outage->interrupted_ms,
+                                      .kind = EVENT_SERVICE_DOWN,
+                                      .view = view,
+                                      .is_late = outage->follows_gap};
+
+        outage->began_ms = begin.time_ms;
+        put_event(history, begin, timeline->name, "");
+    }
 }
 
 static void apply_change(struct service_history *history, struct service_timeline *timeline,
                          struct service_change change, const char *node)
 {
     struct service_change before = {.state = SERVICE_UNKNOWN};
-    bool is_as_wanted = change.state == SERVICE_RUNNING || change.state == SERVICE_DISABLED;
 
+    for (enum service_view view = 0; view < SERVICE_VIEW_COUNT; view++)
+        follow_outage(history, timeline, view, change, node);
+    timeline->restarted_ms = change.state == SERVICE_UNPROVEN && node[0] != '\0' ? change.time_ms : 0;
     if (timeline->count > 0)
         before = timeline->changes[timeline->count - 1];
-    if (before.state == change.state && before.is_unplaced == change.is_unplaced)
-        return;
-    append_change(timeline, change);
-    if (is_as_wanted || change.state == SERVICE_UNKNOWN || change.state == SERVICE_STOPPED) {
-        timeline->interrupted_ms = 0;
-    } else if (timeline->interrupted_ms == 0) {
-        timeline->interrupted_ms = change.time_ms;
-        timeline->was_found_interrupted = before.state == SERVICE_UNKNOWN;
-    }
-    if (change.state == SERVICE_DOWN)
-        note_outage(history, timeline, change.is_unplaced);
-    if (is_as_wanted && timeline->outage_ms != 0) {
-        struct service_event end = {.time_ms = change.time_ms,
-                                    .kind = change.state == SERVICE_RUNNING ? EVENT_SERVICE_UP
-                                                                            : EVENT_SERVICE_DISABLED,
-                                    .duration_ms = change.time_ms - timeline->outage_ms,
-                                    .is_late = before.state == SERVICE_UNKNOWN,
-                                    .is_unplaced = timeline->is_only_unplaced};
-
-        put_event(history, end, timeline->name, node);
-        timeline->outage_ms = 0;
-    }
+    if (before.state != change.state || before.is_unplaced != change.is_unplaced)
+        append_change(timeline, change);
 }
 
 /* ---- lines ---- */
@@ -193,16 +204,20 @@ static bool read_service(struct service_history *history, int64_t time_ms, const
         return false;
     printable_disarm(name, strlen(name), false);
     printable_disarm(node, strlen(node), false);
+    timeline = get_timeline(history, name);
     if (strcmp(verb, "failed") == 0 && fields != NULL &&
         text_parse_number(fields, 1, EVENTS_TIME_MAX_MS / 1000, &failed_s)) {
-        put_event(history,
-                  (struct service_event){.time_ms = (int64_t)failed_s * 1000, .kind = EVENT_SERVICE_FAILED},
-                  name, node);
+        struct service_event failure = {.time_ms = (int64_t)failed_s * 1000, .kind = EVENT_SERVICE_FAILED};
+
+        for (failure.view = 0; failure.view < SERVICE_VIEW_COUNT; failure.view++)
+            put_event(history, failure, name, node);
+        /* The service may have been restarted so quickly that no answer showed it stopped. */
+        if (timeline != NULL && timeline->restarted_ms != 0)
+            timeline->restarted_ms = time_ms;
         return true;
     }
     if (!is_unplaced && !text_parse_choice(verb, service_state_names, &state))
         return false;
-    timeline = get_timeline(history, name);
     if (timeline != NULL)
         apply_change(history, timeline,
                      (struct service_change){time_ms, (enum service_state)state, is_unplaced}, node);
@@ -276,10 +291,12 @@ void service_history_describe(const struct service_event *event, struct event *d
     else if (event->kind == EVENT_SERVICE_UP)
         describe_recovery(event, described);
     else if (event->kind == EVENT_SERVICE_DISABLED)
-        SAY(described->text, "%s was disabled while it was down.", name.text);
+        SAY(described->text, "%s is no longer expected to run.", name.text);
     else
         SAY(described->text, "The state of the services was unknown for %s.",
             text_duration((uint64_t)event->duration_ms / 1000).text);
-    if (event->is_late)
+    if (event->is_late && event->kind != EVENT_SERVICE_DOWN)
+        SAY(described->cause, "Its state was unknown for a part of the time since it went down.");
+    else if (event->is_late)
         SAY(described->cause, "That may have happened earlier, while its state was unknown.");
 }

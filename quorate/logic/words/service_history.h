@@ -20,19 +20,32 @@ struct service_change {
     bool is_unplaced;
 };
 
+/*
+ * Whether it is an outage that a service has no place depends on a silence, which may be set or removed
+ * later. So outages are worked out both ways, and the reader picks the events of one view.
+ */
+enum service_view { SERVICE_VIEW_PLAIN, SERVICE_VIEW_UNPLACED_ACCEPTED, SERVICE_VIEW_COUNT };
+
+/* How far the reading of one service's outages has come, in one view. */
+struct service_outage {
+    /* When the service was first seen not to work; 0 if it works, or that is unknown. */
+    int64_t interrupted_ms;
+    /* When the present outage began; 0 if there is none. */
+    int64_t began_ms;
+    /* The state was unknown just before interrupted_ms. */
+    bool follows_gap;
+    /* The state has been unknown at some time during the present outage. */
+    bool has_gap;
+};
+
 struct service_timeline {
     char name[SERVICES_NAME_SIZE];
     /* The changes that cover the last day, the oldest first. Before the first, the state is unknown. */
     struct service_change *changes;
     size_t count, capacity;
-    /* When the service was first seen not to work; 0 if it works, or that is unknown. */
-    int64_t interrupted_ms;
-    /* The state was unknown until interrupted_ms, so the service may have stopped earlier. */
-    bool was_found_interrupted;
-    /* When the present outage began; 0 if there is none. */
-    int64_t outage_ms;
-    /* The only cause of the present outage so far is that no node may run the service. */
-    bool is_only_unplaced;
+    /* Since when an unproven instance has been running; 0 if none is. */
+    int64_t restarted_ms;
+    struct service_outage outages[SERVICE_VIEW_COUNT];
 };
 
 struct service_event {
@@ -41,10 +54,9 @@ struct service_event {
     char service[SERVICES_NAME_SIZE], node[SERVICES_NAME_SIZE];
     /* The length of the outage that has ended, or of the gap in the log. */
     int64_t duration_ms;
-    /* The change happened at an unknown time before time_ms. */
+    /* The service's state was unknown just before the outage that begins, or during the outage that ends. */
     bool is_late;
-    /* The event begins or ends an outage whose only cause was that no node could run the service. */
-    bool is_unplaced;
+    enum service_view view;
 };
 
 /* The timelines and events of all services. A history starts out zeroed. */
