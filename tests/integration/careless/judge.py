@@ -222,6 +222,16 @@ def _is_only_restarted(record, service, start, end):
     return not has_failed and any(_works(sample, service) for sample in record.between(start, end))
 
 
+def _wrong_dates(record, host, seen, due):
+    """Compares an outage that the host has watched throughout with the one that its history has at the time `due`."""
+    for one in record.histories[host]:
+        if not due or one.service != seen.service or not one.start <= due <= one.end:
+            continue
+        # A restart before the first monitor can double the time for noticing.
+        if one.start > seen.start + 2 * record.notice_s or one.end < seen.end - PROBE_S:
+            yield f"the history of {host} shortens the outage {seen} to {one}"
+
+
 def wrong_histories(record):
     """A node's history has each outage that the node has watched, invents none, and ends none too early or late."""
     for host, outages in record.histories.items():
@@ -230,6 +240,8 @@ def wrong_histories(record):
             named = [one.service for one in outages if due and one.start <= due <= one.end]
             if due and service not in named and not (named and _is_only_restarted(record, service, start, end)):
                 yield f"the history of {host} lacks the outage of {service} from {start:.0f} s to {end:.0f} s"
+            if all(host in one.recorders and service not in one.explained for one in record.between(start, end)):
+                yield from _wrong_dates(record, host, Outage(service, start, end), due)
         for service, start, end in outages:
             name = "db" if service == "Pacemaker" else service
             if all(_works(one, name) for one in record.between(start - record.notice_s, start + record.notice_s)):

@@ -76,6 +76,8 @@ def test_bad_news_must_not_be_the_last_word_of_a_quiet_day():
         ([(105, 420)], None),
         ([], "lacks"),
         ([(105, 200)], "lacks"),
+        ([(300, 420)], "shortens"),
+        ([(105, 340)], "shortens"),
         ([(105, math.inf)], "does not end"),
         ([(105, 420), (500, 510)], "invents"),
     ],

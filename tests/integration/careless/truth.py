@@ -39,6 +39,9 @@ def _crash_with_slow_start(day):
     day.power_off(victim)
     day.wait(4 * BOOT_S)
     _wait_for_evening(day)
+    day.read_history(day.site.other(victim))
+    check(not any(day.record.histories.values()), f"a good recovery is logged as an outage: {day.record.histories}")
+    check(all(one.urgency != "urgent" for one in day.messages()), "a good recovery has brought an urgent message")
 
 
 def _crash_loop(day):
