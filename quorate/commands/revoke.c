@@ -194,7 +194,7 @@ static bool warn(const struct plan *plan)
 static enum q_err carry_out(const struct setup_options *options, const struct plan *plan,
                             struct q_failure *why)
 {
-    size_t count;
+    size_t count = 0;
     enum q_err err;
     bool is_risky;
 

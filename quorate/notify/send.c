@@ -109,7 +109,7 @@ static enum q_err post(const struct target *target, const char *const *headers, 
 #define SET(option, value) (curl_easy_setopt(curl, CURLOPT_##option, value) == CURLE_OK)
     if (curl != NULL && list != NULL && body != NULL && SET(URL, target->address) && SET(HTTPHEADER, list) &&
         SET(POSTFIELDS, body) && SET(USERAGENT, "quorate/" PACKAGE_VERSION) &&
-        SET(WRITEFUNCTION, keep_answer) && SET(WRITEDATA, answer) && SET(TIMEOUT, HTTP_TIMEOUT_S) &&
+        SET(WRITEFUNCTION, keep_answer) && SET(WRITEDATA, (void *)answer) && SET(TIMEOUT, HTTP_TIMEOUT_S) &&
         (ca_file == NULL || SET(CAINFO, ca_file))) {
         result = curl_easy_perform(curl);
         curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
