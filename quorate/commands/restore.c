@@ -178,7 +178,7 @@ static enum q_err check(struct restore *restore, const char *file, bool *is_risk
 /* ---- stage and commit ---- */
 
 /*
- * Chooses between NSS and PEM. pcs and pvecm need NSS, so a packaged arbiter gets PEM only if the
+ * Chooses between NSS and PEM. pcs and pvecm need NSS, so an installed arbiter gets PEM only if the
  * administrator has chosen PEM on this host, or on the host that the backup comes from.
  */
 static enum certs_form choose_form(const struct restore *restore)
