@@ -8,10 +8,10 @@ import signal
 import pytest
 
 from lab.our_device import processes
+from lab.serve import start as start_serve
 from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
-from ..quorate.serve import start as start_serve
 
 _HARMLESS = {signal.SIGCHLD, signal.SIGCONT, signal.SIGURG, signal.SIGWINCH}
 """The kernel ignores these by default. Any other signal ends or pauses a process that neither catches nor ignores

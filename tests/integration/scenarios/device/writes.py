@@ -4,10 +4,10 @@
 import pytest
 
 from lab.our_device import our_cluster, reload, status, wait_cast
+from lab.serve import Serve
 from lab.wait import wait_for
 
 from .. import ANY_CORE
-from ..quorate.serve import Serve
 
 _UNBLOCK = "cmapctl -s quorum.cancel_wait_for_all u8 1"  # pcs quorum unblock
 

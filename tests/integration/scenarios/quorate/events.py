@@ -10,10 +10,10 @@ import pytest
 
 from lab.programs import program
 from lab.doctor import add_hook, findings, own_etc, quorate
+from lab.serve import Serve
 from lab.wait import wait_for
 
 from .. import ANY_MIX
-from .serve import Serve
 
 _NOTICED_S = 20
 _LOSSES = 4

@@ -13,10 +13,10 @@ import pytest
 from lab.arbiter import ARBITER_NUMBER
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, own_etc, quorate, wait_finding, wait_names
+from lab.serve import Serve, start
 from lab.wait import wait_for
 
 from .. import ANY_MIX, OUR_CORE
-from .serve import Serve, start
 
 _MONITORING = pathlib.Path(__file__).resolve().parents[4] / "docs/monitoring"
 _PROMTOOL = "/usr/bin/promtool"

@@ -11,10 +11,10 @@ import pytest
 from lab import certs
 from lab.doctor import findings, follow, own_etc, quorate, shifted, wait_finding, wait_first, wait_gone
 from lab.enrolment import Enrolment
+from lab.serve import Serve
 from lab.wait import wait_for
 
 from .. import ANY_MIX, ANY_NODES
-from .serve import Serve
 
 _YEAR_S = 365 * 86400
 _NOTICED_S = 30

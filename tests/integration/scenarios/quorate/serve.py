@@ -13,9 +13,7 @@ import signal
 import socket
 import threading
 import time
-import urllib.error
 import urllib.parse
-import urllib.request
 
 import pytest
 
@@ -25,64 +23,22 @@ from lab.doctor import healthy_cluster, leave_alone, own_etc, quorate
 from lab.host import wait_gone
 from lab.our_device import our_cluster
 from lab.pacemaker import Pacemaker
+from lab.serve import GUEST, PORT, STARTED_S, Serve, start
 from lab.services import set_probe, wait_says, wait_weights
 from lab.wait import Failure, now_ns, pause_ms, wait_for
 
-_PORT = 5480
-_STARTED_S = 10
 _NOTICED_S = 20
 _CLIENT_LIFE_S = 20
 """Idle clients are cut off after this time."""
 _CLUSTERS = 9000
-_GUEST = 99
 _SHOWN_S = 10
 _SCREENS = {"desktop": (1280, 800), "phone": (375, 667)}
-
-
-class Serve:
-    """quorate serve on the host of a node or an arbiter, for this process at `url` on a net of the lab."""
-
-    def __init__(self, lab, host, net, number):
-        address = lab.wires.address(net, number)
-        self.host = host
-        self.address = (address, _PORT)
-        self.url = f"http://{address}:{_PORT}/"
-        lab.wires.attach(net, _GUEST)
-        self.process = start(host, f"--listen={address}:{_PORT}", "--public")
-        wait_for("quorate serve to answer", self._answers, _STARTED_S)
-
-    def _answers(self):
-        assert self.process.running, f"quorate serve has ended: {self.process.text()}"
-        return self.ask("metrics")[0] == 200
-
-    def ask(self, path, **headers):
-        """(status, headers, text); status 0: no connection."""
-        try:
-            with urllib.request.urlopen(urllib.request.Request(self.url + path, headers=headers), timeout=20) as answer:
-                return answer.status, answer.headers, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.headers, error.read().decode()
-        except (urllib.error.URLError, ConnectionError):
-            return 0, {}, ""
-
-    def metrics(self):
-        """{name with labels: value}."""
-        return dict(line.rsplit(" ", 1) for line in self.ask("metrics")[2].splitlines() if not line.startswith("#"))
-
-    def status(self):
-        """Its JSON."""
-        return json.loads(self.ask("status.json")[2])
 
 
 def _http_pid(serve):
     """The child of that `Process` that reads from the network."""
     children = pathlib.Path(f"/proc/{serve.pid}/task/{serve.pid}/children")
     return int(children.read_text(encoding="ascii").split()[0])
-
-
-def start(host, *options):
-    """Start it; returns the `Process`."""
-    return host.start([program("quorate/quorate", "ours"), "serve", "--user=nobody", *options])
 
 
 def _isolated(pid):
@@ -147,10 +103,10 @@ def _refused(host):
         *(([f"--listen=127.0.0.1:{port}"], "1 to 65535") for port in (70000, 65536, 0, "", 2**32 + 80)),
         (["--user=nobody-at-all"], "systemd-sysusers"),
         (["--user=root"], "must not run as root"),
-        ([f"--listen=10.1.0.1:{_PORT}", "--public"], "Address already in use"),
+        ([f"--listen=10.1.0.1:{PORT}", "--public"], "Address already in use"),
     ):
         process = start(host, *options)
-        assert process.wait(_STARTED_S) == 3, f"exit status with {options}"
+        assert process.wait(STARTED_S) == 3, f"exit status with {options}"
         assert words in process.text() and process.text().count("\n") == 1, f"{options}: {process.text()}"
 
 
@@ -174,7 +130,7 @@ def test_hostile_http__bad_clients_do_not_block_the_next_request(lab):
         deaf.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n" * 200)
         for _ in range(200):  # the server serves its clients in turn
             serve.ask("health")
-        sockets = cluster.nodes[1].host.run(["/usr/bin/ss", "-Htni", f"sport = :{_PORT}"], ok=True).out
+        sockets = cluster.nodes[1].host.run(["/usr/bin/ss", "-Htni", f"sport = :{PORT}"], ok=True).out
         unsent = sum(int(size) for size in re.findall(r"notsent:(\d+)", sockets))
         assert unsent < 100000, f"the kernel holds {unsent} bytes for a client that does not read"
 
@@ -187,7 +143,7 @@ def test_hostile_http__bad_clients_do_not_block_the_next_request(lab):
             deaf.recv(1)
         orphans = (
             cluster.nodes[1]
-            .host.run(["/usr/bin/ss", "-Htn", "state", "fin-wait-1", f"sport = :{_PORT}"], ok=True)
+            .host.run(["/usr/bin/ss", "-Htn", "state", "fin-wait-1", f"sport = :{PORT}"], ok=True)
             .out.count("\n")
         )
         assert orphans < 50, f"the kernel keeps the answers of {orphans} clients that were cut off"
@@ -365,8 +321,8 @@ def test_page_node__loads_without_errors_and_shows_a_failed_link(lab):
     one.host.run(["/usr/bin/mkdir", "-p", "/run/corosync-qnetd"], ok=True)
     served = CrowdedArbiter(one.host, 2).clusters[1]
     serve = start(one.host)
-    wait_for("the port", lambda: one.host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
-    with Browser(one.host, f"http://127.0.0.1:{_PORT}/") as browser:
+    wait_for("the port", lambda: one.host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, STARTED_S)
+    with Browser(one.host, f"http://127.0.0.1:{PORT}/") as browser:
         browser.wait_text("link 0 up")
         assert (
             browser.value("document.querySelector('#host').textContent")
@@ -497,7 +453,7 @@ def test_page_countdown__appears_when_the_last_node_loses_the_arbiter(lab):
     )
     leave_alone(one, two)
     arbiter.kill()
-    with Browser(lab.host("viewer", {"arb": _GUEST + 1}), first.url, size=_SCREENS["desktop"]) as browser:
+    with Browser(lab.host("viewer", {"arb": GUEST + 1}), first.url, size=_SCREENS["desktop"]) as browser:
         missing = ["unknown", "Switched off or cut off", "n2 unknown: unknown"]
         _look(
             browser,
@@ -558,7 +514,7 @@ def test_page_states__each_is_shown_on_a_desktop_and_a_phone(lab):
     # The arbiter knows who has its vote, but not who has quorum.
     holds = ["good", ""]
     missing = ["unknown", "Switched off or cut off", "n2 unknown: unknown"]
-    with Browser(lab.host("viewer", {"arb": _GUEST + 1}), first.url) as browser:
+    with Browser(lab.host("viewer", {"arb": GUEST + 1}), first.url) as browser:
         _look(browser, first, "node-healthy", ("good", "alpha is healthy"), "good", both)
         assert "If n2 fails, n1 keeps quorum." in browser.text(), f"what if: {browser.text()}"
         assert "quorate silence one_link" not in browser.text(), "advice is not folded away"
@@ -658,7 +614,7 @@ def test_page_services__shows_that_the_vote_follows_the_service(lab):
     _plant_day(two, ["db"])
     serve, winner = Serve(lab, one.host, "arb", 1), Serve(lab, two.host, "arb", 2)
     Pacemaker(cluster, on=2)
-    with Browser(lab.host("viewer", {"arb": _GUEST + 1}), serve.url) as browser:
+    with Browser(lab.host("viewer", {"arb": GUEST + 1}), serve.url) as browser:
         wait_weights(cluster, 1, 1001)
         cluster.partition([1], [2])
         wait_says(one, "voted for n2")
@@ -718,7 +674,7 @@ def test_page_lists_troubled_services_first(lab, count):
     }
     set_probe(one, f"echo '{json.dumps(answer)}'")
     serve = Serve(lab, one.host, "arb", 1)
-    with Browser(lab.host("viewer", {"arb": _GUEST + 1}), serve.url) as browser:
+    with Browser(lab.host("viewer", {"arb": GUEST + 1}), serve.url) as browser:
         group = ["good", "", "n1 good: has vote", "n2 good: has vote"]
         browser.wait("the outage in its bar", "document.querySelector('.beats .bad:last-child') !== null", _NOTICED_S)
         _look(browser, serve, f"node-{count}-services", ("bad", f"{broken} is down"), "good", group)
@@ -773,7 +729,7 @@ def test_watch_terminal__events_stay_above_the_current_status(lab):
         ["/usr/bin/script", "-qec", f"stty cols 90 rows 40; '{program('quorate/quorate', 'ours')}' watch", "/dev/null"],
         env={"TERM": "xterm", "LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"},
     )
-    wait_for("the first screen", lambda: "2 of 2 links up" in _on_screen(watch), _STARTED_S)
+    wait_for("the first screen", lambda: "2 of 2 links up" in _on_screen(watch), STARTED_S)
     lab.wires.unplug("lan", "n2")
     wait_for("the current screen", lambda: "1 of 2 links up" in _on_screen(watch), 20)
     shown = _on_screen(watch)
@@ -793,8 +749,8 @@ def crowded_page(lab):
     host = lab.host("arbiter", {"arb": 254})
     arbiter = CrowdedArbiter(host, _CLUSTERS)
     start(host)
-    wait_for("the port", lambda: host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
-    with Browser(host, f"http://127.0.0.1:{_PORT}/") as browser:
+    wait_for("the port", lambda: host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, STARTED_S)
+    with Browser(host, f"http://127.0.0.1:{PORT}/") as browser:
         browser.wait_text(f"{_CLUSTERS} clusters have the vote")
         yield arbiter, browser
 

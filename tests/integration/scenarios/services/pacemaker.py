@@ -10,11 +10,11 @@ from lab import admin, doctor, pacemaker
 from lab.browser import Browser
 from lab.our_device import split
 from lab.pacemaker import PLAIN, PROMOTABLE, Pacemaker, dummy, location, tool
+from lab.serve import Serve
 from lab.services import FOLLOWS, PRIMARY, WAIT_S, wait_says, wait_weight, wait_weights
 from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE
-from ..quorate.serve import Serve
 
 
 def _start(lab, *arguments):
