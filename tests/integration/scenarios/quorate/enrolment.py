@@ -202,7 +202,7 @@ def test_revoke_forget_and_log_take_names(lab):
     """They use the names in corosync.conf, however the nodes were invited, and take no vote away without --force."""
     enrolment, arbiter, cluster = _enrolled(lab, ["N1.example.org", lab.wires.address("lan", 2)])
     host = arbiter.host
-    on_node = quorate(cluster.nodes[1].host, "log", status=3).err
+    on_node = quorate(cluster.nodes[1].host, "log", "alpha", status=3).err
     assert "This host is a node." in on_node
     log = quorate(host, "log").out
     assert "voted for n1 and n2" in log
