@@ -136,9 +136,9 @@ static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
 }
 
 /*
- * Returns how long an unknown vote can last. No vote lasts longer than 9/4 of the longest heartbeat interval,
- * plus margins (qnetd/logic/lease.h). An earlier arbiter may have allowed the upstream device its default
- * even if this one does not.
+ * Returns how long a vote that an earlier arbiter granted can last. No vote lasts longer than 9/4 of the
+ * longest heartbeat interval, plus margins (qnetd/logic/lease.h). The earlier arbiter may have had a higher
+ * limit on that interval, so we assume at least the default interval of upstream's device.
  */
 static uint64_t longest_vote_ms(const struct settings *settings)
 {
@@ -243,7 +243,8 @@ static void stop(struct daemon *daemon)
 
 static int run(void)
 {
-    static struct daemon daemon; /* holds a decoded message: too large for the stack */
+    /* The struct is static because it holds a decoded message, which is too large for the stack. */
+    static struct daemon daemon;
     struct q_failure why;
     bool started = start(&daemon, &command_line, &why) == Q_OK;
 

@@ -121,7 +121,9 @@ static enum q_err read_etcd(struct settings *settings, struct q_failure *why)
         return q_fail(why, Q_ERR_INVALID, "etcd_cert_file and etcd_key_file must be set together");
     if ((settings->etcd_user == NULL) != (settings->etcd_password_file == NULL))
         return q_fail(why, Q_ERR_INVALID, "etcd_user and etcd_password_file must be set together");
-    /* An arbiter that was meant to be one of several must not run on its own. */
+    /*
+     * Refuse etcd_* settings without `etcd`: an arbiter that was meant for a group must not run on its own.
+     */
     if (url == NULL && (settings->etcd_prefix != NULL || settings->etcd_ca_file != NULL ||
                         settings->etcd_cert_file != NULL || settings->etcd_user != NULL))
         return q_fail(why, Q_ERR_INVALID, "The etcd_* settings require the etcd setting");

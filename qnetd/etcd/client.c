@@ -23,12 +23,12 @@
 #define PASSWORD_SIZE_MAX 1024
 #define ERROR_SIZE 256
 #define EVENTS_PER_TURN 8
-/* Checking a password costs etcd a tenth of a second. */
+/* Logins get a long timeout and a rate limit, because etcd needs 0.1 s to check a password. */
 #define LOGIN_TIMEOUT_MS 3000
 #define LOGIN_INTERVAL_MS 1000
 /*
- * How often to log in again. A token expires after five minutes at the etcd members that we do not use. We
- * need those members when etcd has lost its leader, and logging in is impossible then.
+ * How often the login is renewed. An etcd member that we do not use forgets our token after five minutes. We
+ * need such members when etcd has lost its leader, and it is then too late to log in.
  */
 #define LOGIN_RENEWAL_MS 60000
 
@@ -63,7 +63,8 @@ struct etcd_client {
 
 /*
  * libcurl brings in more than twenty other libraries, among them a second TLS stack and Kerberos. Most
- * arbiters have no etcd, so it is loaded only when a client is created. The static executable contains it.
+ * arbiters have no etcd, so libcurl is loaded only when a client is created. Only the static build is linked
+ * with it.
  */
 #define LIBCURL "libcurl.so.4"
 /* clang-format off */

@@ -30,8 +30,8 @@ enum q_err etcd_client_new(qb_loop_t *loop, const struct settings *settings, str
 void etcd_client_free(struct etcd_client *client);
 
 /*
- * Sends `txn`, which it takes over, on an idle lane. The loop calls `on_answer` once, later; the lane is idle
- * again by then. False: out of memory, or `txn` is NULL.
+ * Sends `txn` on an idle lane, and takes ownership of `txn`. The event loop later calls `on_answer` once, and
+ * the lane is idle again by then. Returns false if memory has run out, or if `txn` is NULL.
  */
 bool etcd_client_send(struct etcd_client *client, enum etcd_lane lane, json_t *txn, etcd_answer_fn on_answer,
                       void *data);

@@ -308,7 +308,8 @@ static void carry_out(struct etcd_group *group, const struct owner_action *actio
         q_require_memory(etcd_client_send(group->etcd, ETCD_LANE_KEEPALIVE, txn, on_keepalive_done, group));
         break;
     case OWNER_ACT_EVICT:
-        if (action->absent == 0) /* the key in arbiters/ is not an arbiter's */
+        /* ID 0 stands for a key in arbiters/ that no arbiter has written. Leave that key alone. */
+        if (action->absent == 0)
             break;
         log_line(LOG_NOTICE, "Arbiter %016" PRIx64 " is silent: declaring it dead", action->absent);
         queue_write(group, action, list);

@@ -4,7 +4,7 @@
  * I/O for qnetd/logic/owner.h, and stores the grant records in place of the state directory. The server opens
  * a group if the option etcd is set. If memory runs out, the process aborts.
  *
- * The arbiter writes keep-alives to etcd, and the others evict it when those stop. An answer may be sent to
+ * The arbiter writes keep-alives to etcd. If they stop, the other arbiters evict it. An answer may be sent to
  * a client only after a later keep-alive has succeeded, which proves that the arbiter had not been evicted
  * when it decided. The caller holds its answers back until then.
  */
@@ -61,7 +61,7 @@ bool group_can_ask_owner(const struct etcd_group *group);
 /* Asks etcd who serves a cluster, only for status. The answer, if any, arrives through on_owner. */
 void group_ask_owner(struct etcd_group *group, struct wire_bytes name);
 
-/* Returns the number of the keep-alive for which an answer that is decided now must wait. */
+/* Returns the number of the next keep-alive. An answer that is decided now must wait for its success. */
 uint64_t group_next_keepalive(const struct etcd_group *group);
 
 /* Sends the next keep-alive early, because an urgent answer is waiting for it. */

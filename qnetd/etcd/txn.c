@@ -229,7 +229,7 @@ struct owner_event etcd_txn_keepalive_done(const json_t *answer,
         const json_t *pair = json_array_get(arbiters_of(answer), i);
 
         readable = decode(pair, "key", &key) && read_revision(pair, "mod_revision", &peers[i].revision);
-        /* Give a key that is not an arbiter's the ID 0. Treating it as an error would stop all arbiters. */
+        /* If a key does not end in an arbiter's ID, use the ID 0. An error here would stop all arbiters. */
         if (key.size < ID_DIGITS || !read_id(q_buf_bytes(&key) + key.size - ID_DIGITS, &peers[i].id))
             peers[i].id = 0;
     }

@@ -33,13 +33,16 @@ struct group_view {
     struct group_arbiter arbiters[ETCD_TXN_ARBITERS_MAX];
 };
 
-/* Returns the value for this arbiter's keep-alive, to be freed, or NULL. Visits every cluster. */
+/*
+ * Describes this arbiter in JSON, as the value that its keep-alives write. The caller frees the result, which
+ * is NULL if memory runs out. This visits every cluster.
+ */
 char *group_view_describe(const struct arbiter *arbiter, const struct tls_facts *facts,
                           const struct revocations *revoked);
 
 /*
- * Reads the arbiters from a successful keep-alive, and logs a new warning. `own` is the value of that
- * keep-alive.
+ * Updates the list of arbiters from the answer to a successful keep-alive, and logs any new warning. `own` is
+ * the description of this arbiter that the keep-alive wrote.
  */
 void group_view_update(struct group_view *view, const char *own, const json_t *answer,
                        const struct owner_event *keepalive_done);

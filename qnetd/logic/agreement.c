@@ -7,7 +7,7 @@
  * other arbiter has offered an extended lease since the record was written, because that arbiter would first
  * have replaced the ID on every node. If a node comes with any other ID, the arbiter has lost its disk, or
  * has an old copy, and must assume that the absent nodes hold what was agreed. Each run of the arbiter renews
- * the ID, so that a disk which is reset at every boot has an old one.
+ * the ID, so that a disk which is reset at every boot is recognised by its old ID.
  *
  * A new agreement is made while all nodes are connected or confirmed off:
  *
@@ -64,8 +64,9 @@ static void tell(struct arbiter *a, const struct member *member, struct wire_agr
 /* ---- nodes that bring an agreement unknown to this arbiter ---- */
 
 /*
- * Notes that this run of the arbiter has dealt with an agreement. Returns false if it already had. The note
- * is deliberately not saved: a spare host must assume unknown leases again each time it takes over.
+ * Notes that this run of the arbiter has dealt with an agreement. Returns false if that was already noted.
+ * The note is deliberately not saved to disk: each time a spare host takes over, it must assume again that
+ * absent nodes hold leases.
  */
 static bool note_seen(struct cluster *cluster, struct wire_agreement agreement)
 {
@@ -134,7 +135,10 @@ static uint32_t consent_s(const struct cluster *cluster, const struct member *me
     return setting_s(cluster, member);
 }
 
-/* Tells the nodes to set common_s to 0, because a node with upstream's device stores no agreement. */
+/*
+ * Tells the nodes to store a common_s of 0. That field is a lower bound for what the other nodes have stored,
+ * and a node with upstream's device stores nothing.
+ */
 static void allow_for_upstream(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -227,8 +231,10 @@ static void add_to_summary(const struct arbiter *a, const struct cluster *cluste
 }
 
 /*
- * Sums up what the nodes want and have stored. Returns false unless the configured nodes, and no others,
- * report with our device or are confirmed off.
+ * Sums up what the nodes want and have stored. Returns true only if an agreement can be made now:
+ *  - Each configured node is confirmed off, or runs our device and reports the cluster's node list.
+ *  - No other node is a member.
+ *  - No node holds a longer extended lease than the nodes now want.
  */
 static bool summarise_members(const struct arbiter *a, const struct cluster *cluster, struct summary *summary)
 {
@@ -260,8 +266,8 @@ static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster,
     const struct agreement *agreement = &cluster->agreement;
 
     /*
-     * If some nodes are off or lack a certificate, a new ID is needed only to replace an unknown one, which
-     * would make the nodes wait after every restart.
+     * If some nodes are off or lack a certificate, the ID is not renewed as a matter of routine. But an ID
+     * that the arbiter does not know is replaced, because it would make the nodes wait after every restart.
      */
     if (summary->is_partial)
         return summary->foreign_id != 0;
@@ -274,8 +280,8 @@ static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster,
     if (cluster->proposal.was_adopted)
         return false;
     /*
-     * The ID is from an earlier run of the arbiter. Renewing it makes an old copy of the disk detectable.
-     * etcd is never restored from a copy, so there the ID may stay.
+     * The ID is from an earlier run of the arbiter. Renew it, so that an old copy of the disk can be
+     * detected. With etcd the ID may stay, because etcd must never be restored from a copy.
      */
     return !summary->all_are_exact ||
            (!a->settings.shared && (agreement->seconds > 0 || agreement->stale_waits));
@@ -294,9 +300,11 @@ static uint64_t id_of_absent(const struct agreement *agreement, const struct sum
 }
 
 /*
- * Begins a proposal (step 1 at the top of this file). The record has room for one next ID, which some nodes
- * may have stored already. So an interrupted renewal is completed first. That ID may be in an old copy of the
- * disk, and is therefore renewed again at once.
+ * Begins a proposal (step 1 at the top of this file).
+ *
+ * The record has room for only one next ID. If an earlier renewal was interrupted, some nodes may have stored
+ * its ID already, so that ID is proposed again. An old copy of the disk may contain it too, so another
+ * renewal follows at once.
  */
 static void prepare(struct arbiter *a, struct cluster *cluster, const struct summary *summary)
 {
@@ -346,9 +354,10 @@ static void adopt(struct arbiter *a, struct cluster *cluster, const struct summa
 }
 
 /*
- * Tells the nodes the exact lease length once the new agreement is on disk. They may lower their stored
- * length only under an ID that never stood for a longer lease, since an old copy of the record would still
- * permit that lease.
+ * Tells the nodes the exact lease length once the new agreement is on disk.
+ *
+ * This may lower the length that a node has stored, so it is done only for a newly adopted ID. An older ID
+ * may once have stood for a longer lease, and an old copy of the record would still permit that lease.
  */
 static void make_exact(struct arbiter *a, struct cluster *cluster, const struct summary *summary)
 {

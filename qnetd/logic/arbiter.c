@@ -307,7 +307,10 @@ void arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, st
     a->wall_s = event->wall_s;
     a->out = out;
     dispatch(a, event);
-    /* Ending one session makes its cluster decide again, which may end another session. */
+    /*
+     * End the sessions that were closed during this step. Ending a session makes its cluster decide again,
+     * which may add another session to the list.
+     */
     while (a->doomed != NULL) {
         struct session *session = a->doomed;
 
@@ -444,7 +447,9 @@ static void check_member(const struct arbiter *a, const struct cluster *cluster,
            member->vote.verdict != WIRE_VOTE_ACK || member->grant.state == GRANT_HELD);
 }
 
-/* Asserts SAFE-F and SAFE-L: if the last grant was exclusive, no node outside it holds a vote. */
+/*
+ * Asserts that, after an exclusive grant, only the granted nodes hold a vote (invariants SAFE-F and SAFE-L).
+ */
 static void check_exclusive(const struct arbiter *a, const struct cluster *cluster,
                             const struct member *member)
 {

@@ -15,8 +15,8 @@
  *  - ARBITER_ACT_PERSIST (always the last action of its step) must be answered by
  *    ARBITER_EV_PERSISTED, at once or later; no ACK that depends on it is sent until then.
  *  - ARBITER_ACT_SAVE must be answered by ARBITER_EV_SAVED, however late. The disk may hang, so the shell
- *    must not wait for it. Only the offer of an extended lease depends on the answer for longer than a
- *    second.
+ *    must not wait for it. An ACK waits for the answer for a second at most. Only the offer of an extended
+ *    lease waits longer.
  *  - A step that lacks memory does not return, but aborts the process (common/base/alloc.h), and the
  *    service is restarted. The grants are on record, and our devices keep their votes meanwhile.
  *  - On orderly shutdown just close the sockets: grants stay recorded, clients keep their state.
@@ -67,7 +67,8 @@ struct arbiter_settings {
     uint32_t dpd_coefficient_permille; /* dpd_interval_coefficient x 1000, 1000 .. 1000000 */
     bool keep_active_partition;        /* the default for clients that do not send this option */
     /*
-     * Votes are recorded leases. False with vote_lease=upstream: they then move at once, which needs fencing.
+     * Each vote is a lease that is recorded, and that must end before the vote moves. This is false with
+     * vote_lease=upstream: the vote then moves at once, which is safe only with fencing.
      */
     bool strict;
     /* A safety margin on the time for which upstream's device can keep its vote. */
@@ -83,7 +84,7 @@ struct arbiter_settings {
     uint64_t seed;
 };
 
-/* Sets upstream's defaults, and ours for what upstream's arbiter does not have. TLS is required. */
+/* Sets the defaults. They are upstream's where upstream has the setting, except that TLS is required. */
 void arbiter_settings_default(struct arbiter_settings *settings);
 
 /* ---- events -------------------------------------------------------------------------------------------- */
@@ -106,7 +107,7 @@ enum arbiter_event_type {
 
 enum arbiter_disconnect {
     ARBITER_GONE_EOF,          /* plain end of stream, reset, or local failure */
-    ARBITER_GONE_CLOSE_NOTIFY, /* authenticated orderly end: TLS close_notify before the end of stream */
+    ARBITER_GONE_CLOSE_NOTIFY, /* a clean shutdown: TLS close_notify came before the end of stream */
     ARBITER_GONE_SEND_FAILED   /* send queue full or message too large for it */
 };
 
@@ -187,7 +188,10 @@ enum arbiter_action_type {
      * Replace the cluster's durable record with `data`, and sync it. Answer with SAVED. Not used with etcd.
      */
     ARBITER_ACT_SAVE,
-    /* Remove the cluster's grant record. There is no answer: a failure only makes a restart wait in vain. */
+    /*
+     * Remove the cluster's grant record. No answer is needed: if the record stays, the arbiter merely waits
+     * longer than necessary after a restart.
+     */
     ARBITER_ACT_FORGET,
     /*
      * Only with etcd: try to become the arbiter that serves this cluster, because nodes are waiting to join
@@ -228,7 +232,10 @@ struct arbiter_action {
     enum arbiter_note_kind kind;
     /* For NOTE and CLOSE: the node concerned, or 0. */
     uint32_t node_id;
-    /* PERSIST: the stored record covers every grant too, so it can still be trusted if this write fails. */
+    /*
+     * For PERSIST: the record that is already stored covers every grant. So that record can still be trusted
+     * if this write fails.
+     */
     bool is_rewrite;
 };
 
@@ -254,7 +261,7 @@ enum arbiter_node_off {
     ARBITER_NODE_OFF_IN_RING    /* a connected node reports that the node is in its ring */
 };
 
-/* Returns what ARBITER_EV_NODE_OFF would do now. Unless it is accepted, that event changes nothing. */
+/* Returns whether ARBITER_EV_NODE_OFF would be accepted now, or why not. A refused event changes nothing. */
 enum arbiter_node_off arbiter_check_node_off(const struct arbiter *arbiter, struct wire_bytes name,
                                              uint32_t node_id);
 
@@ -287,10 +294,16 @@ const struct agreement *arbiter_find_agreement(const struct arbiter *arbiter, st
 const struct member *arbiter_member(const struct arbiter *arbiter, uint64_t conn,
                                     const struct cluster **cluster);
 
-/* Returns the connection of this node in the cluster that `conn` has named in PREINIT; 0: there is none. */
+/*
+ * Returns the connection of the node `node_id`, or 0 if it has none. The node is looked up in the cluster
+ * that the client on `conn` has named in its PREINIT.
+ */
 uint64_t arbiter_node_connection(const struct arbiter *arbiter, uint64_t conn, uint32_t node_id);
 
-/* Returns the oldest connection without INIT, which is closed when descriptors run out; 0: none. */
+/*
+ * Returns the oldest connection that has not completed INIT, or 0 if there is none. The server closes that
+ * connection when descriptors run out.
+ */
 uint64_t arbiter_oldest_uninitialised(const struct arbiter *arbiter);
 
 #endif

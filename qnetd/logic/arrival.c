@@ -32,8 +32,9 @@ static uint64_t new_for_ms(const struct member *member)
 }
 
 /*
- * Returns whether a device without the vote has missed two of its four echoes per heartbeat interval. Its
- * link is then probably down, and a vote sent now would be lost, yet make this node the last holder.
+ * Returns whether a device without the vote has been silent for half a heartbeat interval, in which it should
+ * have sent two echoes. Its link is then probably down. A vote that we sent now would be lost, but the node
+ * would still count as the last holder.
  */
 static bool is_silent(const struct member *member, uint64_t now_ms)
 {
@@ -66,8 +67,9 @@ void arrival_on_verdict(struct member *member, enum wire_vote vote)
         return;
     }
     /*
-     * A sole holder may have won only because it was still casting the vote. Keep its deadline, so that the
-     * cluster is decided again when that advantage ends.
+     * A node that gets the vote no longer counts as new. The exception is a sole holder, which may have won
+     * only because it was still casting the vote. Keep its deadline, so that the cluster is decided again
+     * when that advantage ends.
      */
     if (member->claim != WIRE_CLAIM_SOLE_HOLDER)
         member->new_until_ms = 0;
@@ -109,8 +111,9 @@ void arrival_add_member(struct view_partition *partition, const struct cluster *
 }
 
 /*
- * A partition with upstream's device never waits here. That device cannot say that it held the vote, so a
- * lone survivor would be without quorum for longer than with upstream's arbiter.
+ * A partition never waits here if one of its nodes runs upstream's device. That device cannot say that it
+ * held the vote. If it had to wait, a lone survivor would be without quorum for longer than with upstream's
+ * arbiter.
  */
 uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_partition *winner,
                                uint64_t now_ms)
@@ -141,8 +144,9 @@ uint64_t arrival_report_due_ms(const struct cluster *cluster)
 }
 
 /*
- * A node that has just connected reports only after its heuristics have run, and may then beat this winner.
- * The wait counts from the decision at the latest, so a node that keeps reconnecting cannot prolong it.
+ * A node that has just connected reports only after its heuristics have run. It may then beat a winner whose
+ * heuristics fail, so that winner waits for the report. The wait starts no later than the decision, so a node
+ * that keeps reconnecting cannot prolong it.
  */
 uint64_t arrival_rival_due_ms(const struct cluster *cluster, const struct view_partition *winner)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A cluster as the arbiter knows it: its members, what they have reported, and what they were granted. A
- * member is a connected client, or the expiring grant of one that vanished while it held the vote.
+ * member is a connected client, or the expiring grant of a client that vanished while it held the vote.
  *
  * The arbiter creates a cluster at its first INIT or from a grant record. It frees the cluster when the last
  * client has left and the last grant has expired, unless there is an agreement to remember (cluster_is_idle).
@@ -46,11 +46,13 @@ struct report {
     /* A quorum list has arrived, so `quorate` is valid. */
     bool has_quorum;
     bool quorate;
-    /* The node's stored agreement ID that agreement_review() has already dealt with. */
+    /* The agreement ID from this node that agreement_review() has handled last. */
     uint64_t reviewed_id;
     /*
-     * For status (presence.c): the device wants to be told about the other nodes; the arbiter runs on its
-     * machine; its corosync cannot write to disk.
+     * These flags are only for status (presence.c).
+     *  - wants_presence: the device wants to be told about the other nodes.
+     *  - hosts_arbiter: the arbiter runs on the node's machine.
+     *  - is_read_only: the node's corosync cannot write to disk.
      */
     bool wants_presence, hosts_arbiter, is_read_only;
     /* The node's expected votes and token timeout, for status. Each is 0 if it is unknown. */
@@ -64,7 +66,7 @@ struct member_vote {
     struct wire_ring_id ring; /* the ring that `verdict` applies to */
     uint64_t sent_ms;
     bool unconfirmed; /* the newest VOTE_INFO awaits its confirmation */
-    /* NACK is confirmed, but the node has not yet reported that it lost quorum */
+    /* The node has confirmed a NACK, but has not yet reported that it lost quorum. */
     bool withdrawing;
     /* The arbiter waits for the node to report its loss of quorum until this time at most. */
     uint64_t withdrawing_until_ms;
@@ -74,13 +76,20 @@ struct member_vote {
     bool is_due;
     /* The vote in the latest message of any type, for status. Initially WIRE_VOTE_UNDEFINED. */
     enum wire_vote latest;
-    /* The extended lease that the newest VOTE_INFO granted; before the first, the one that INIT reported. */
+    /*
+     * The length of the extended lease that the newest VOTE_INFO granted. Until the first VOTE_INFO is sent,
+     * this is the length that the device reported in INIT. It is 0 if there is no lease, or if the lease has
+     * ended.
+     */
     uint32_t extended_s;
     /* The number of the extended lease that the device reported in INIT. */
     uint64_t claimed_number;
-    /* A hash of the reason and the end of the wait that the newest NACK named. */
+    /* A hash of the wait that the newest NACK announced: its reason, and when it ends. */
     uint64_t wait_digest;
-    /* The length of the extended lease that the device was told it would get if its half were left alone. */
+    /*
+     * The length of the extended lease that this node's half would get if it were left alone. This is the
+     * value that the device was last told.
+     */
     uint32_t available_s;
     /* A hash of the service weights that the device was last sent. */
     uint64_t weights_digest;
@@ -170,8 +179,8 @@ struct member {
 
 enum cluster_phase {
     CLUSTER_EMPTY,      /* nobody reports */
-    CLUSTER_UNSTABLE,   /* reports contradict each other; bounded wait until unstable_until_ms */
-    CLUSTER_WAITING,    /* decided; losers must confirm or their leases end before winners are told */
+    CLUSTER_UNSTABLE,   /* the reports contradict each other; we wait until unstable_until_ms */
+    CLUSTER_WAITING,    /* decided, but the winners must wait; waiting_code says for what */
     CLUSTER_PERSISTING, /* decided; the grant is being recorded */
     CLUSTER_SETTLED     /* every reporting client has its verdict */
 };
@@ -181,7 +190,10 @@ struct cluster_grant {
     struct node_set nodes;  /* the members of the partition */
     struct node_set config; /* the configured nodes at the time of the grant; empty if unknown */
     uint64_t since_ms;      /* when these nodes got the vote, or when this arbiter learned of that */
-    /* No node outside `nodes` holds a grant. False after a majority's grant, which need not wait for that. */
+    /*
+     * No node outside `nodes` holds a grant. This is false if the winners did not have to wait for all other
+     * grants to end, as with a majority, or if an extended lease has become known since.
+     */
     bool is_exclusive;
 };
 
@@ -257,8 +269,8 @@ struct cluster {
     /* The identity to which the cluster's name is bound. Unset until a node with an identity joins. */
     struct cluster_identity identity;
     /*
-     * If a client without a certificate created this cluster: the counter in arbiter.unverified_clusters that
-     * includes it. Otherwise NULL.
+     * If a client without a certificate created this cluster, this points to the counter of that client's
+     * origin in arbiter.unverified_clusters. Otherwise it is NULL.
      */
     uint32_t *origin_count;
 
@@ -287,7 +299,10 @@ struct cluster {
     uint64_t waiting_until_ms;
     /* In CLUSTER_WAITING: what the winners wait for, as a code. */
     enum cause_wait waiting_code;
-    /* What the winners wait for, as text. Empty if there is no wait, or only for the record's write. */
+    /*
+     * What the winners wait for, as text. It is empty if they do not wait, or wait only for the record to be
+     * written.
+     */
     char waiting_for[VERDICT_REASON_SIZE];
     /* A wait of the winners has been logged, so its end is to be logged too. */
     bool waited;
@@ -310,7 +325,10 @@ struct cluster {
     uint64_t number_count;
     /* The nodes that an administrator has confirmed to be off, and that have not been seen since. */
     struct node_set confirmed_off;
-    /* A half that is known to have cast the vote, so that leases from an earlier arbiter cannot block it. */
+    /*
+     * A half that is known to have cast the vote since this arbiter began to serve the cluster. Extended
+     * leases from an earlier arbiter do not block this half.
+     */
     struct node_set unrivalled;
     /* Absent nodes whose extended lease was ended by a later ring. They may not know that yet. */
     struct node_set superseded;
@@ -319,7 +337,7 @@ struct cluster {
     uint64_t extend_from_ms;
     /* No extended lease begins before this time, because the winners have only just regained the vote. */
     uint64_t steady_from_ms;
-    /* The absent node because of which nobody gets the vote, or 0. */
+    /* If nobody gets the vote because of an absent node, this is that node's ID. Otherwise it is 0. */
     uint32_t waits_for;
     /* The node waits_for blocks the vote because it has newer data (stale.c), not because of a lease. */
     bool waits_for_data;
@@ -344,7 +362,7 @@ struct cluster {
     struct deadline deadline; /* the cluster's entry in arbiter.deadlines */
 };
 
-/* Returns whether no node is connected and no grant is left. Only the logic ever sees such a cluster. */
+/* Returns whether no node is connected and no grant is left. The shell's lookups skip such a cluster. */
 bool cluster_is_idle(const struct cluster *cluster);
 
 /* Returns when an expiring grant's ordinary and extended lease have both ended; may be ARBITER_NEVER. */
@@ -353,10 +371,13 @@ uint64_t grant_end_ms(const struct grant *grant);
 /* Returns whether "stale_node: wait" is in force. */
 bool cluster_refuses_stale(const struct cluster *cluster);
 
-/* Adds the fields "since" and "current", if a listed node is stale. */
+/* Adds the fields "since" and "current" to `line`, if some configured node is stale. */
 void cluster_add_current(const struct cluster *cluster, char line[FIELDS_SIZE]);
 
-/* Returns when the wait for cluster->waits_for ends; may be ARBITER_NEVER; 0: there is none. */
+/*
+ * Returns when the wait for the node cluster->waits_for ends. The result is ARBITER_NEVER if the wait has no
+ * end, and 0 if there is no wait.
+ */
 uint64_t cluster_refusal_end_ms(const struct cluster *cluster);
 
 /* Returns whether this connected member has stored the cluster's agreement, and no renewal has begun. */
@@ -365,7 +386,10 @@ bool member_has_agreement(const struct cluster *cluster, const struct member *me
 /* Returns whether the member takes part in decisions: it is connected, and has sent the required lists. */
 bool member_is_reporting(const struct cluster *cluster, const struct member *member);
 
-/* Hashes a name, never to 0. Unlike a cluster's id, it stays the same when all nodes leave and return. */
+/*
+ * Returns a hash of a cluster's name, which is never 0. Unlike the cluster's ID, the hash stays the same when
+ * all nodes leave and return.
+ */
 uint64_t cluster_name_hash(struct wire_bytes name);
 
 struct member *cluster_find_member(const struct cluster *cluster, uint32_t node_id);

@@ -170,7 +170,7 @@ void clusters_collect(struct arbiter *a, struct cluster *cluster)
 {
     if (!cluster_is_idle(cluster))
         return;
-    /* A generation above 0 means that a write of the record may still be under way. */
+    /* Remove the record even if its write may still be under way, which a generation above 0 indicates. */
     if (cluster->record.is_written || cluster->record.generation > 0)
         emit_forget(a, cluster);
     if (is_remembered(a, cluster)) {

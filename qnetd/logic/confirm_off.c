@@ -5,7 +5,8 @@
  *
  * Leases exist only in a device's memory, so such a node holds none until it connects again. Its grant ends,
  * the startup grace period does not wait for it, and the other nodes can make an agreement without it.
- * Only a confirmation on a node also gives up the latest data (stale.c), since only quorate warns of that.
+ * A confirmation that is given on a node also gives up the absent node's newer data (stale.c). A confirmation
+ * on the arbiter does not, because only the quorate command warns of that loss.
  */
 #include "qnetd/logic/machine.h"
 
@@ -39,7 +40,10 @@ void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node
         node_set_add(&cluster->confirmed_off, node_id);
 }
 
-/* A device that has forced quorum asks before its first report, so the node list may not be known yet. */
+/*
+ * Nodes that the arbiter does not know are accepted here. A device that has forced quorum sends this request
+ * before its first report, so the node list may not be known yet.
+ */
 struct wire_numbers confirm_off_on_message(struct arbiter *a, struct cluster *cluster,
                                            const struct member *sender, const struct wire_numbers *nodes)
 {

@@ -18,11 +18,12 @@
 #include "qnetd/logic/machine.h"
 
 /*
- * The longest wait for a loser to report that it has lost quorum. A confirmed NACK has been cast, but
- * votequorum withdraws the vote only when its own message about it has gone round the ring: not before a new
- * ring has formed, if the old one has just lost a member (docs/spec/observed.md). That takes the time of
- * token and consensus, by default 2.2 x (3 s + 0.65 s for each node beyond two). The node's quorum list says
- * when it is done; this limit is enough for a token timeout of 13 s.
+ * The longest wait for a loser to report that it has lost quorum.
+ *
+ * When a device confirms a NACK, it has cast NO. But votequorum withdraws the vote only when its own message
+ * about that has gone round the ring. If the ring has just lost a member, a new ring must form first
+ * (docs/spec/observed.md). That takes the token and consensus timeouts, by default 2.2 x (3 s + 0.65 s for
+ * each node beyond two). This limit is enough for a token timeout of 13 s.
  */
 #define WITHDRAWING_MS_MAX 30000
 
@@ -69,7 +70,7 @@ static bool conflicts(const struct cluster *cluster, const struct member *member
         return false;
     if (!node_set_has(&cluster->winner, member->node_id))
         return true;
-    /* A member of the winning partition that reports a different membership. */
+    /* The winners list this node. It conflicts only if it reports another ring or membership itself. */
     return member_is_reporting(cluster, member) && !in_winning_partition(cluster, member);
 }
 
@@ -180,7 +181,7 @@ static bool needs_update(const struct cluster *cluster, const struct member *mem
     return member->vote.extended_s != extended_offer_s(member) || (member->has_lease && has_old_reason);
 }
 
-/* Ends every change to a cluster: updates extended leases, the agreement, both records and the timer. */
+/* Updates the extended leases, the agreement, both records and the timer after a change to a cluster. */
 static void conclude(struct arbiter *a, struct cluster *cluster)
 {
     extended_plan(a, cluster);
@@ -213,10 +214,10 @@ static void remember_grant(struct cluster *cluster, uint64_t now_ms)
     cluster->granted.is_exclusive = cluster->verdict.rank == VERDICT_EXCLUSIVE;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (m->grant.state == GRANT_EXPIRING && m->grant.cast_until_ms <= now_ms)
-            cluster->granted.is_exclusive = false; /* this grant was not waited for to its very end */
+            cluster->granted.is_exclusive = false; /* the ACK goes out before this grant has fully ended */
 }
 
-/* Sends the ACKs: nothing stands in the way and the record is in place. */
+/* Sends ACK to the winners. Call it once they need not wait for other grants, or for the record. */
 static void release(struct arbiter *a, struct cluster *cluster)
 {
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
@@ -372,11 +373,12 @@ static bool needs_the_vote(const struct cluster *cluster)
 }
 
 /*
- * Returns whether the winners are a majority that need not wait for other grants to end. A vote still held by
- * others cannot make them quorate against more than half of the nodes, provided that they count the same
- * nodes. While the configuration is being changed, a holder may still use the previous one, of which it is a
- * larger part. If the previous configuration is not known, only a partition that is quorate without the vote
- * need not wait.
+ * Returns whether the winners are a majority that need not wait for other grants to end.
+ *
+ * A minority cannot be quorate even with the vote, provided that it uses the same node list. But while the
+ * list is being changed, a holder may still use the previous list, in which its partition is a larger share.
+ * So the list must be the same as at the last grant. If that list is unknown, winners that need the vote have
+ * to wait during the startup grace period.
  */
 static bool is_beyond_doubt(const struct arbiter *a, const struct cluster *cluster)
 {
@@ -408,7 +410,7 @@ static void find_blockers(const struct arbiter *a, const struct cluster *cluster
              (double)(blockers->until_ms - a->now_ms) / 1000.0);
 }
 
-/* Finds the reasons to delay the winners' ACKs that have nothing to do with other nodes' votes. */
+/* Checks whether the winners' ACKs must wait for returning nodes, for heuristics or for the disk. */
 static void find_delays(const struct arbiter *a, const struct cluster *cluster,
                         const struct view_storage *storage, struct blockers *blockers)
 {
@@ -634,9 +636,11 @@ void delivery_on_inquorate(struct arbiter *a, struct session *session)
 }
 
 /*
- * Warns if a winner has lost quorum while it waited for another node's grant to expire. An upstream device's
- * vote outlives it by up to 2.25 heartbeats, and a survivor's votequorum waits for its own device for
- * quorum.device.sync_timeout. If that is shorter, the survivor loses quorum in between.
+ * Warns if a winner has lost quorum while it waited for another node's grant to expire.
+ *
+ * The vote of upstream's device can outlive the device by 2.25 heartbeat intervals. Meanwhile, the survivor's
+ * votequorum waits for the new vote, but only for quorum.device.sync_timeout. If that timeout is too short,
+ * the survivor loses quorum until its ACK arrives.
  */
 void delivery_on_lost_quorum(struct arbiter *a, struct session *session)
 {
@@ -660,9 +664,9 @@ void delivery_on_lost_quorum(struct arbiter *a, struct session *session)
 }
 
 /*
- * Votequorum can turn a vote on again that the device has just withdrawn (docs/spec/observed.md). No arbiter
- * can prevent it, but a repeated NACK makes the device poll at once instead of seconds later. A winner that
- * has not been sent its ACK yet waits for that.
+ * Sends the NACK again. Votequorum can bring back a vote that the device has just withdrawn
+ * (docs/spec/observed.md). No arbiter can prevent that, but a repeated NACK makes the device poll at once
+ * instead of seconds later. If the winners have not been sent ACK yet, they wait for the withdrawal.
  */
 void delivery_on_relapse(struct arbiter *a, struct session *session)
 {
@@ -671,7 +675,7 @@ void delivery_on_relapse(struct arbiter *a, struct session *session)
 
     if (undecided && node_set_has(&cluster->granted.nodes, session->member->node_id))
         session->member->grant.state = GRANT_HELD;
-    /* Logged once: a node with more votes than the others may be quorate without ours. */
+    /* Log only the first relapse, because a node with extra votes may stay quorate without the arbiter's. */
     if (!session->member->vote.relapsed)
         emit_decision(
             a, cluster,
@@ -700,8 +704,8 @@ static void start_expiry(const struct arbiter *a, const struct cluster *cluster,
 
     if (grant->state == GRANT_EXPIRING) {
         /*
-         * The node reconnected, and left without a report. That can prolong only the vote of upstream's
-         * device, since ours extends its lease only after a verdict.
+         * The node reconnected, and left without a report. Prolong its grant only if it runs upstream's
+         * device. Our device renews its lease only after a verdict.
          */
         if (!member->has_state)
             grant->cast_until_ms = MAX(grant->cast_until_ms, lease_end_ms);
@@ -712,7 +716,10 @@ static void start_expiry(const struct arbiter *a, const struct cluster *cluster,
     } else {
         grant->cast_until_ms = grant->until_ms = 0;
     }
-    /* The node has not yet reported losing quorum, and its votequorum runs on without the device. */
+    /*
+     * If the node has not yet reported losing quorum, keep its grant until that report would have been due.
+     * Its votequorum keeps running without the device.
+     */
     if (grant->state == GRANT_HELD && member->vote.withdrawing)
         grant->cast_until_ms = MAX(grant->cast_until_ms, member->vote.withdrawing_until_ms);
     grant->until_ms = MAX(grant->until_ms, MAX(grant->cast_until_ms, a->now_ms));
@@ -728,7 +735,10 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
         stale_on_shutdown(a, cluster, member);
     start_expiry(a, cluster, member, how);
     member->conn = 0;
-    /* With no node connected, these sets may go out of date: the nodes could be using a spare arbiter. */
+    /*
+     * Forget these sets when the last node disconnects. The nodes could go on with a spare arbiter, and the
+     * sets would then be out of date.
+     */
     if (--cluster->connected_count == 0) {
         node_set_fini(&cluster->confirmed_off);
         node_set_fini(&cluster->superseded);
@@ -743,7 +753,7 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
     member_forget_connection(member);
 }
 
-/* Ends the grants that have expired. True if a waiting winner may now be granted the vote. */
+/* Ends the grants that have expired. Returns whether there were any. */
 static bool drop_expired_grants(struct arbiter *a, struct cluster *cluster)
 {
     struct member *next;

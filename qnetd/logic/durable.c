@@ -31,7 +31,10 @@ static uint64_t digest_of_agreement(const struct agreement *agreement)
                       current->count * sizeof(*current->ids));
 }
 
-/* Hashes what has to be on the disk; 0 if nothing does. A lease's half changes only with its number. */
+/*
+ * Hashes what has to be on the disk, or returns 0 if there is nothing. The nodes of a lease's half need not
+ * be hashed, because a new half always gets a new lease number.
+ */
 static uint64_t digest_of(const struct cluster *cluster)
 {
     const struct agreement *agreement = &cluster->agreement;

@@ -118,7 +118,7 @@ bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member 
     node_set_remove(&cluster->confirmed_off, member->node_id);
     if (!a->settings.strict || lease.seconds == 0)
         return false;
-    /* The node has been paused, and has yet to notice that its ring is gone. */
+    /* Ignore a lease that a later ring has ended. The node was paused, and has not noticed that yet. */
     if (node_set_has(&cluster->superseded, member->node_id)) {
         member->claim = WIRE_CLAIM_NONE;
         return false;
@@ -130,10 +130,14 @@ bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member 
 }
 
 /*
- * Limits the member's extended lease to what its INIT named, now that it has reported. INIT may have been
- * delayed while another arbiter of the group gave the node a lease. The first report shows that the device
- * still used this connection after INIT was answered, so it holds at most what INIT named. A device reports
- * the end of a lease before the ring that ended it, so the membership is the lease's half.
+ * Limits the member's extended lease to the lease that its INIT named, now that the member has reported.
+ *
+ * INIT alone is not enough: it may have been delayed while another arbiter of the group gave the node a
+ * lease. The first report shows that the device still used this connection after INIT was answered, so the
+ * device holds no other lease.
+ *
+ * The reported membership is the lease's half. If the ring had changed, the device would first have reported
+ * the end of the lease.
  */
 void extended_on_reporting(struct member *member)
 {
@@ -203,9 +207,11 @@ bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct 
 }
 
 /*
- * Notes that the nodes in `half` have cast the vote since this arbiter began to serve the cluster. Whoever
- * granted that vote had first seen the end of the other half's leases. The other nodes may still hold leases
- * for a half that overlaps this one, unless there are only two nodes.
+ * Notes that the nodes in `half` have cast the vote since this arbiter began to serve the cluster.
+ *
+ * The arbiter that granted that vote had first seen the other half's leases end. In a cluster of two, the
+ * other node's inherited lease is therefore ended here. In a larger cluster, inherited leases stay, because
+ * they may be for a half that overlaps this one.
  */
 static void note_unrivalled(struct cluster *cluster, const struct node_set *half)
 {
@@ -242,8 +248,8 @@ static uint32_t count_reports_of(const struct cluster *cluster, struct wire_ring
 }
 
 /*
- * Returns whether any `count` nodes share a node with every half of the cluster. An odd node_count needs more
- * than a bare majority, because the list may have grown or shrunk by one since the lease began.
+ * Returns whether a set of `count` nodes must overlap every half of the cluster. If node_count is odd, a bare
+ * majority is not enough, because the node list may have grown or shrunk by one since the lease began.
  */
 static bool overlaps_every_half(uint32_t count, uint32_t node_count)
 {
@@ -313,7 +319,8 @@ const struct member *extended_find_blocker(const struct cluster *cluster, const 
     const struct member *holder = NULL;
 
     if (member->state.elected)
-        return NULL; /* an elected node would ignore a NACK, and its peer has promised to cast NO */
+        /* Do not refuse an elected node. It would ignore the NACK, and its peer has promised to cast NO. */
+        return NULL;
     for (const struct member *m = cluster->members; m != NULL && cluster->expiring_count > 0; m = m->next)
         if (!member_is_reporting(cluster, m) &&
             extended_excludes(cluster, m, &member->reported.membership, member->reported.config.count) &&
@@ -373,12 +380,15 @@ static uint32_t wanted_s(const struct arbiter *a, const struct cluster *cluster,
     if (!delivery_is_winner(cluster, member) || !is_in_half(cluster, member))
         return 0;
     /*
-     * A lease that is running may be renewed without an agreement. It has run without a break since an
-     * arbiter with the agreement recorded it, and that arbiter will count it again when it returns.
+     * Without an agreement, only a running lease may be renewed. That is safe: an arbiter that had the
+     * agreement has recorded this lease, and will count it again when that arbiter returns.
      */
     if (!member_has_agreement(cluster, member))
         return MIN(extended_running_s(member), member->state.setting_s);
-    /* The record has room for one lease of each node, so a new one begins only after the old one's end. */
+    /*
+     * A new lease must wait until the node has its ACK and EXTENDED_DELAY_MS allows it. The node's old lease
+     * must also have ended, because the record has room for only one lease per node.
+     */
     if (extended_running_s(member) == 0 &&
         (member->grant.extended_s > 0 || a->now_ms < earliest_begin_ms(cluster) ||
          delivery_is_due(cluster, member)))

@@ -457,8 +457,8 @@ enum q_err grant_record_decode(struct grant_record *record, const uint8_t *bytes
 /* ---- file name ---- */
 
 /*
- * Letters, digits and '-' stand for themselves, any other byte is _HH; too long a name ends in a hash
- * instead. The empty name is a lone '_', so that its file is not a hidden one.
+ * Letters, digits and '-' are copied, and any other byte becomes _HH. A name that is too long is truncated,
+ * and a hash is appended. The empty name becomes "_", so that its file is not hidden.
  */
 void grant_record_file_name(struct wire_bytes name, char file_name[GRANT_RECORD_FILE_NAME_SIZE])
 {

@@ -61,8 +61,12 @@ struct agreement {
     struct node_set nodes; /* the configured nodes */
 
     /* The remaining fields are stored only by the arbiter, not by the nodes. */
-    uint64_t replaced_id; /* the older ID of nodes that were confirmed off when `id` was made, or 0 */
-    bool stale_waits;     /* all nodes have said "stale_node: wait", and none has said otherwise since */
+
+    /*
+     * If some nodes were confirmed off when `id` was made, this is the older ID that they have. Otherwise 0.
+     */
+    uint64_t replaced_id;
+    bool stale_waits; /* all nodes have said "stale_node: wait", and none has said otherwise since */
     struct freshness freshness;
 };
 
@@ -97,12 +101,15 @@ void grant_record_fini(struct grant_record *record);
 void grant_record_encode(struct q_buf *buf, const struct grant_record *record);
 
 /*
- * Decodes exactly `size` bytes. The name is a view into memory owned by the record (freed by _fini).
- * Q_ERR_INVALID: damaged, truncated, unknown version or over a limit.
+ * Decodes a record of exactly `size` bytes. The record owns its name, which grant_record_fini() frees.
+ * Returns Q_ERR_INVALID if the record is damaged or truncated, has an unknown version, or exceeds a limit.
  */
 enum q_err grant_record_decode(struct grant_record *record, const uint8_t *bytes, size_t size);
 
-/* File name for a cluster's record: at most 255 bytes, [A-Za-z0-9._-] only, distinct for distinct names. */
+/*
+ * Builds the file name of a cluster's record from the characters [A-Za-z0-9._-]. Different clusters get
+ * different file names.
+ */
 #define GRANT_RECORD_FILE_NAME_SIZE 128
 void grant_record_file_name(struct wire_bytes name, char file_name[GRANT_RECORD_FILE_NAME_SIZE]);
 

@@ -113,11 +113,12 @@ static void fill_member(struct arbiter *a, struct session *session, struct membe
 }
 
 /*
- * Returns whether the name is in use by another cluster. Two clusters of one name, told apart by the
- * identities in their certificates, are not served at the same time: a name is bound to the first identity
- * that joins, for as long as any of its nodes is connected or may hold a vote. Their nodes are never counted
- * together, and no verdict of one is made from reports of the other. A client without an identity can join
- * either.
+ * Returns whether the session's cluster name is in use by another cluster.
+ *
+ * Two clusters of the same name differ in the identities in their certificates. The arbiter serves only one
+ * of them at a time, so that their nodes are never counted together. The name is bound to the first identity
+ * that joins, for as long as any of that cluster's nodes is connected or may hold a vote. A client without an
+ * identity can join either cluster.
  */
 static bool is_taken(const struct session *session, const struct cluster *cluster)
 {
@@ -150,7 +151,8 @@ static void note_taken(struct arbiter *a, struct session *session, const struct 
 }
 
 /*
- * Closes the node's old connection if the same device process has reconnected, which shows that it is dead.
+ * Closes the node's old connection if this INIT comes from the same device process. That process has
+ * evidently given up the old connection.
  */
 static void replace_former_connection(struct arbiter *a, struct session *session,
                                       const struct wire_message *message)

@@ -4,11 +4,13 @@
 #include <stdbool.h>
 #include <sys/param.h>
 
-/* The margin on our device's lease, for clock drift and delays. The device already allows for its own. */
+/*
+ * The margin on our device's lease, for clock drift and delays. The device allows for its own delays itself.
+ */
 #define OWN_MARGIN_FIXED_MS 50
 #define OWN_MARGIN_PERCENT 1
 
-/* After its timeouts, a new ring must still be committed and synchronised. */
+/* The time to commit and synchronise a new ring, which is added to the ring's timeouts. */
 #define RING_CHANGE_MARGIN_MS 1000
 #define RING_CHANGE_MS_MAX 600000
 

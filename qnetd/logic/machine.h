@@ -136,7 +136,7 @@ void session_expire_uninitialised(struct arbiter *a);
 void session_schedule(struct arbiter *a, struct session *session);
 /* Removes a session from the list of those without INIT, when it joins a cluster or ends. */
 void session_leave_uninitialised(struct arbiter *a, struct session *session);
-/* Closes and ends a session other than the current one. */
+/* Closes a member's old session at once, so that the session being handled can take its node ID. */
 void session_replace(struct arbiter *a, struct session *session, const char *why);
 /* Takes the session out of its cluster and frees it. */
 void session_end(struct arbiter *a, struct session *session, enum arbiter_disconnect how);
@@ -147,9 +147,9 @@ void init_on_message(struct arbiter *a, struct session *session, const struct wi
 /* Lets the waiting nodes join the cluster, or sends them away, now that its arbiter is known. */
 void init_on_acquire_done(struct arbiter *a, struct wire_bytes name, bool ours);
 /*
- * Adds the session to the applicants, which are waiting to join a cluster. Each costs the memory of a TLS
- * connection, so a cluster may have only as many as it may have nodes; beyond that, the oldest is closed. The
- * call may be repeated.
+ * Adds the session to the applicants, which are the sessions that wait to join a cluster. Each applicant uses
+ * the memory of a TLS connection. So if a cluster has more than nodes_per_cluster_max applicants, the oldest
+ * is closed. Adding a session again has no effect.
  */
 void init_add_applicant(struct arbiter *a, struct session *session);
 
@@ -208,15 +208,20 @@ struct view_storage {
 };
 
 /*
- * Returns whether `list` and the lists of all connected members together name more than `max` nodes.
- * What a decision costs grows with that number.
+ * Returns whether `list` and the lists of all connected members together name more than `max` nodes. The
+ * limit exists because more nodes make each decision slower.
  */
 bool view_names_too_many(const struct cluster *cluster, const struct node_set *list, uint32_t max);
-/* Builds the view from the committed reports. With `forced`, contradictions are resolved, not waited out. */
+/*
+ * Builds the view from the committed reports. If they contradict each other, the result is VIEW_UNSTABLE.
+ * With `forced`, the contradictions are resolved instead.
+ */
 enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t now_ms,
                            struct view_storage *storage);
 void view_fini(struct view_storage *storage);
-/* Logs, once, what is unwise about the cluster's configuration. */
+/*
+ * Warns once about ffsplit with an odd number of nodes, and about a tie-breaker that names an unknown node.
+ */
 void view_warn(struct arbiter *a, struct cluster *cluster, const struct view *view);
 
 /* ---- delivery.c: from reports to votes ---- */
@@ -224,11 +229,14 @@ void view_warn(struct arbiter *a, struct cluster *cluster, const struct view *vi
 /* Decides again from the committed reports and sends the resulting votes. */
 void delivery_evaluate(struct arbiter *a, struct cluster *cluster);
 void delivery_on_confirmation(struct arbiter *a, struct session *session, uint32_t seq);
-/* Handles a quorum list in which a member says that it is no longer quorate. */
+/* Handles a member that has just lost quorum. Logs advice if it was waiting for another grant to expire. */
 void delivery_on_lost_quorum(struct arbiter *a, struct session *session);
-/* Handles a quorum list in which a member says that it is not quorate. */
+/* Handles a member that reports that it is not quorate. If it was withdrawing its vote, that is now done. */
 void delivery_on_inquorate(struct arbiter *a, struct session *session);
-/* Restarts the wait for contradicting reports if it had run out, because a member reports something new. */
+/*
+ * Handles a member that reports a changed list. If the wait for contradicting reports to agree had already
+ * run out, a new wait may begin.
+ */
 void delivery_on_new_lists(const struct arbiter *a, struct cluster *cluster);
 /* Handles a member that is quorate after a NACK: votequorum has brought its former vote back. */
 void delivery_on_relapse(struct arbiter *a, struct session *session);
@@ -237,7 +245,10 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
 void delivery_on_deadline(struct arbiter *a, struct cluster *cluster);
 /* Emits the PERSIST actions of the step. */
 void delivery_finish_step(struct arbiter *a);
-/* Makes the grant of a member that has disconnected expire, or ends it. The caller evaluates afterwards. */
+/*
+ * Handles a member that has disconnected. Its grant begins to expire; if it can hold no vote, the member is
+ * removed. Call delivery_evaluate() afterwards.
+ */
 void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how);
 /* Returns when an unconfirmed NACK makes the arbiter close this member's connection, or ARBITER_NEVER. */
@@ -251,7 +262,10 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 
 /* Ends this cluster's grace period if the reports show that every earlier grant is known. */
 void grace_note_reports(struct cluster *cluster, const struct view_storage *storage);
-/* Returns whether unknown grants from before the start may not have expired yet. */
+/*
+ * Returns whether the arbiter started without complete records, and so recently that earlier grants may still
+ * be in force. Unlike grace_applies(), this ignores which nodes have reported since.
+ */
 bool grace_is_early(const struct arbiter *a, const struct cluster *cluster);
 /* Returns whether this cluster may have unknown grants from before the arbiter's start. */
 bool grace_applies(const struct arbiter *a, const struct cluster *cluster);
@@ -274,11 +288,13 @@ bool record_is_in_place(const struct arbiter *a, const struct cluster *cluster);
 /* Returns whether a write is in flight that has all that a restart needs to know. */
 bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster);
 /*
- * Asks for a new record, which is emitted when the step ends. The PERSIST action is the last of its step,
- * since its answer releases ACKs, and a reply of this step that says "wait" must not overtake them.
+ * Requests a new record, which is emitted when the step ends. PERSIST must be the last action of its step,
+ * because its answer releases the ACKs. Otherwise a reply that says "wait" could be sent after those ACKs.
  */
 void record_begin(struct arbiter *a, struct cluster *cluster);
-/* Has the record written again after the step, with no new grant in it. No ACK waits for that. */
+/*
+ * Requests that the record be rewritten when the step ends. No grant is added, so no ACK waits for the write.
+ */
 void record_refresh(struct arbiter *a, struct cluster *cluster);
 /* Refreshes the record if it names a node whose grant has wholly ended. */
 void record_prune(struct arbiter *a, struct cluster *cluster);
@@ -297,7 +313,10 @@ void arrival_on_join(struct member *member, uint64_t now_ms);
 /* Notes a message from the member. Returns true if it was silent before: the cluster must decide again. */
 bool arrival_on_message(struct member *member, uint64_t now_ms);
 void arrival_on_verdict(struct member *member, enum wire_vote vote);
-/* Sets `resumes`, `held` and `defers` of a partition, given one more of its reporting members. */
+/*
+ * Updates the partition's claim to the vote (`resumes`, `held` and `defers`). Call it for each reporting
+ * member, before incrementing partition->reporting.
+ */
 void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,
                         const struct member *member, uint64_t now_ms);
 /*
@@ -308,7 +327,10 @@ uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_
                                uint64_t now_ms);
 /* Returns until when running heuristics may delay a node's report. The time may be 0 or in the past. */
 uint64_t arrival_report_due_ms(const struct cluster *cluster);
-/* Returns until when a winner with failing heuristics waits for a rival's first report; may be 0 or past. */
+/*
+ * Returns until when a winner with failing heuristics waits for a rival's first report. If it need not wait,
+ * the result is 0 or in the past.
+ */
 uint64_t arrival_rival_due_ms(const struct cluster *cluster, const struct view_partition *winner);
 /* Returns when a member stops counting as new, if that can change the verdict; otherwise ARBITER_NEVER. */
 uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
@@ -324,17 +346,20 @@ void agreement_negotiate(struct arbiter *a, struct cluster *cluster);
  * which it was proposed.
  */
 void agreement_interrupt(struct cluster *cluster);
-/* Returns whether the member's agreement ID is in the record, which proves that no lease is missing there. */
+/*
+ * Returns whether the member's agreement ID is in the arbiter's record. If it is, the record is up to date,
+ * and lists all extended leases.
+ */
 bool agreement_is_known(const struct cluster *cluster, const struct member *member);
 
 /* ---- confirm_off.c: the administrator's override ---- */
 
 enum arbiter_node_off confirm_off_check(const struct cluster *cluster, uint32_t node_id);
-/* Treats a node that is not connected as switched off. The caller evaluates afterwards. */
+/* Treats a node that is not connected as switched off. Call delivery_evaluate() afterwards. */
 void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node_id);
 /*
- * Handles a device's request to confirm that nodes are off. Returns those of the nodes that are running; if
- * there are any, nothing has changed.
+ * Handles a device's request to confirm that `nodes` are off. If any of them are still running, it changes
+ * nothing and returns the running nodes. Otherwise it returns an empty list.
  */
 struct wire_numbers confirm_off_on_message(struct arbiter *a, struct cluster *cluster,
                                            const struct member *sender, const struct wire_numbers *nodes);
@@ -350,8 +375,8 @@ uint32_t cluster_count_off(const struct cluster *cluster);
 #define EXTENDED_DELAY_MS 10000
 
 /*
- * Records that an absent node may hold this lease from an earlier arbiter, counted from now. Returns its
- * member.
+ * Records that an absent node may hold this lease from an earlier arbiter. The lease is assumed to run for
+ * its full length from now. Returns the node's member, which is added if necessary.
  */
 struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
                                 const struct extended_holder *lease);
@@ -359,11 +384,17 @@ struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
 uint32_t extended_running_s(const struct member *member);
 /* Forgets the member's extended lease, since it can no longer hold one. */
 void extended_end(struct member *member);
-/* Handles a completed INIT. Returns true if the member holds an extended lease: decide again. */
+/*
+ * Counts the extended lease that a member has named in its INIT. Returns true if it counted one, in which
+ * case the cluster must be decided again.
+ */
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member);
 /* Limits the member's extended lease to what its INIT named. Called at the member's first report. */
 void extended_on_reporting(struct member *member);
-/* Handles a report of the numbers of leases that have ended. Returns true if one was still counted. */
+/*
+ * Ends the extended leases whose numbers a node has reported as ended. Returns true if the arbiter was still
+ * counting any of them.
+ */
 bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct member *reporter,
                        const struct wire_numbers *ended);
 /* Takes note of what the reports prove about the leases of absent nodes. Called before a decision. */
@@ -379,7 +410,10 @@ void extended_on_grant(const struct arbiter *a, struct cluster *cluster, const s
 void extended_plan(struct arbiter *a, struct cluster *cluster);
 /* Returns the extended lease that an ACK for this member may carry now, in seconds; 0: none. */
 uint32_t extended_offer_s(const struct member *member);
-/* Adds to a VOTE_INFO the extended lease that an ACK grants, or that is the reason for a NACK. */
+/*
+ * Adds an extended lease to a VOTE_INFO, if one applies. An ACK carries the lease that it grants. A NACK
+ * names the absent node that blocks the vote, and how long the wait lasts.
+ */
 void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct member *member,
                      struct wire_message *message);
 /* Tells the devices which extended lease they would be offered, if that has changed. */
@@ -390,7 +424,10 @@ void extended_announce(struct arbiter *a, struct cluster *cluster);
  */
 bool extended_excludes(const struct cluster *cluster, const struct member *holder,
                        const struct node_set *partition, uint32_t node_count);
-/* Returns the absent node whose lease keeps the vote from this member's partition longest, or NULL. */
+/*
+ * Returns an absent node whose extended lease keeps the vote from this member's partition, or NULL. If there
+ * are several, it returns the node whose lease ends last.
+ */
 const struct member *extended_find_blocker(const struct cluster *cluster, const struct member *member);
 /* Fills in the reason and the cause of a verdict that refuses everybody because of this holder's lease. */
 void extended_explain_refusal(const struct member *holder, struct verdict *verdict);
@@ -405,13 +442,16 @@ uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 void stale_review(struct cluster *cluster);
 /* Handles a node that has come with an agreement that the record does not know. */
 void stale_on_unknown_id(struct cluster *cluster, uint64_t id);
-/* Returns whether this member's report shows no current node. A partition is stale if all its reports do. */
+/*
+ * Returns whether this member is stale: it is not current, shares no recent ring with a current node, and is
+ * not already casting the vote. A partition is stale if all its reporting members are.
+ */
 bool stale_applies_to(const struct cluster *cluster, const struct member *member);
 /* Returns whether every partition but cluster->winner would be refused as stale. */
 bool stale_leaves_no_rival(const struct cluster *cluster);
 /* Brings the set of current nodes into line with cluster->winner. May be called at any time. */
 void stale_follow_winner(struct arbiter *a, struct cluster *cluster);
-/* Notes that the vote has gone to other nodes than before, which are in cluster->granted. */
+/* Prepares a handback after the vote has moved. cluster->granted already holds the new winners. */
 void stale_on_grant(struct arbiter *a, struct cluster *cluster);
 /* Notes that the member's connection has ended with a clean shutdown. */
 void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct member *member);
@@ -421,7 +461,7 @@ bool stale_is_due(const struct cluster *cluster, const struct member *member);
 void stale_on_confirm_off(struct arbiter *a, struct cluster *cluster, const struct member *sender);
 /* Fills in the reason and the cause of a verdict that refuses everybody because the winner is stale. */
 void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdict);
-/* Adds to the verdict's cause which nodes may have newer data than cluster->winner. */
+/* Adds a field to the verdict's cause that lists the nodes which may have newer data than cluster->winner. */
 void stale_add_newer(const struct cluster *cluster, struct verdict *verdict);
 
 /* ---- durable.c: what must survive a reboot ---- */

@@ -173,7 +173,10 @@ static bool is_free(const struct owner *o, const struct holding *h)
     return h->owner == 0 || h->owner == o->id;
 }
 
-/* Charges a write to the cluster. Returns false if it has written too much; a later keep-alive retries. */
+/*
+ * Charges a write to the cluster's rate limit. Returns false if the cluster is over that limit. The write is
+ * then retried after a later keep-alive.
+ */
 static bool pay_for_write(struct owner *o, struct holding *h)
 {
     uint64_t tolerated_ms = h->state == RELEASED ? RELEASE_DEBT_MS_MAX : DEBT_MS_MAX;
@@ -222,9 +225,9 @@ static void write_postponed(struct owner *o)
 /* ---- acquisitions ---- */
 
 /*
- * Tries to take the cluster. The first attempt assumes that it has no record; if it has, the write is refused
- * and returns the record. If that names another arbiter, the next keep-alives show whether this owner is
- * alive.
+ * Tries to acquire the cluster. The first attempt assumes that the cluster has no record. If it has one, etcd
+ * refuses the write and returns the record. If the record names another arbiter, the next keep-alives show
+ * whether that arbiter is alive.
  */
 static void try_acquire(struct owner *o, struct holding *h)
 {
@@ -422,7 +425,10 @@ static void on_keepalive_done(struct owner *o, const struct owner_event *event)
     o->is_unanswered = false;
     if (event->answer == OWNER_UNANSWERED)
         return;
-    /* A refusal means that we were evicted. An older revision means that etcd was restored from a copy. */
+    /*
+     * Start over if the keep-alive was refused, which means that we were evicted. Do the same if the revision
+     * has not grown, which means that etcd was restored from a copy.
+     */
     if (event->answer == OWNER_REFUSED || event->revision <= o->revision) {
         end(o);
         return;

@@ -41,8 +41,9 @@ struct owner;
 #define OWNER_KEEPALIVE_MS 100
 #define OWNER_REQUEST_TIMEOUT_MS 250
 /*
- * A transaction costs the store far more than an operation in it. So a busy arbiter lets work gather: after a
- * burst of ten, it sends 40 keep-alives a second, and its shell as many batches of writes (group commit).
+ * The rate limit for requests to etcd. One large transaction is far cheaper than many small ones, so a busy
+ * arbiter collects its work (group commit). After a burst of ten, it sends 40 keep-alives a second. The shell
+ * applies the same limit to its batches of writes.
  */
 #define OWNER_PACE_MS 25
 #define OWNER_BURST_MS 225

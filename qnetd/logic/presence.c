@@ -15,7 +15,8 @@
  *
  * "stale_node=wait" says that this setting is in force.
  * "node_lists=differ" says that the nodes disagree about who belongs to the cluster.
- * "duplicate" and "from" are sent once for each refused connection of a node's copy.
+ * "duplicate" and "from" are sent once for each refused connection from a second machine with a member's node
+ * ID.
  */
 #include <string.h>
 
@@ -50,7 +51,8 @@ static void add_long_token(const struct cluster *cluster, char line[FIELDS_SIZE]
 }
 
 /*
- * Builds the line of fields. They are ordered so that truncation, in a large cluster, raises no false alarm.
+ * Builds the line of fields. In a large cluster the line may be truncated, so the fields are in an order in
+ * which a missing end causes no false alarm.
  */
 static void describe(const struct cluster *cluster, char line[FIELDS_SIZE])
 {

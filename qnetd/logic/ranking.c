@@ -17,7 +17,10 @@ static uint32_t preferred_node(const struct view *view)
     return 0;
 }
 
-/* Returns whether "lowest" and "highest" refer to the reporting nodes, as under lms, which needs no list. */
+/*
+ * Returns whether the tie-breakers "lowest" and "highest" refer to the reporting nodes instead of the
+ * configured ones. They do under lms, which needs no node list.
+ */
 static bool tie_breaker_is_among_reporting(const struct view *view)
 {
     return !algorithm_table[view->algorithm].needs_config &&
@@ -108,9 +111,11 @@ static enum ranking_criterion first_difference(const struct view *view, const st
 }
 
 /*
- * Chooses the criterion to name as the reason for a win. That a rival has just arrived is true for a few
- * seconds only, so a lasting reason is the better one to give. And whoever wins a tie becomes the active
- * partition and makes its rival stale, neither of which explains why it won.
+ * Chooses the criterion to name as the reason for a win. Normally that is the first in which the partitions
+ * differ, with two exceptions:
+ *  - A rival counts as just arrived for only a few seconds, so a lasting reason is preferred.
+ *  - The winner of a tie becomes the active partition, and its rival becomes stale. Those are results of the
+ *    win, so the criterion that broke the tie is preferred.
  */
 static enum ranking_criterion deciding_criterion(const struct view *view, const struct view_partition *winner,
                                                  const struct view_partition *rival)

@@ -83,13 +83,19 @@ void record_prune(struct arbiter *a, struct cluster *cluster)
     const struct cluster_record *record = &cluster->record;
     uint32_t holder_count = 0;
 
-    /* A decision under way may soon need a record, and etcd takes one write of a cluster at a time. */
+    /*
+     * Do not prune while a decision is under way. The decision may soon need a new record, and with etcd that
+     * write would have to wait for this one.
+     */
     if (cluster->phase != CLUSTER_SETTLED && cluster->phase != CLUSTER_EMPTY)
         return;
     if (!record->is_written || record->in_flight || a->now_ms < record->prune_from_ms)
         return;
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
-        /* A connected node of the active partition stays, so that it can regain the vote without a write. */
+        /*
+         * Keep a connected node of the active partition in the record, so that it can regain the vote without
+         * a write.
+         */
         if (m->grant.state == GRANT_NONE && !node_set_has(&record->active, m->node_id))
             m->grant.recorded_lease_ms = 0;
         if (m->grant.recorded_lease_ms > 0)

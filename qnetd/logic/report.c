@@ -121,7 +121,7 @@ static bool names_two_nodes(const struct wire_node_list *list)
     return list->node_count == 2 && list->nodes[0].node_id != list->nodes[1].node_id;
 }
 
-/* Makes a set of a list that has passed check_list(), which limits its length. */
+/* Converts a node list to a set. The list must have passed check_list(), which limits its length. */
 static void list_to_set(const struct wire_node_list *list, struct node_set *set)
 {
     uint32_t *ids = q_malloc(list->node_count * sizeof(*ids));
@@ -214,7 +214,10 @@ static void on_membership(struct arbiter *a, struct session *session, const stru
     if (!wire_ring_id_equal(member->reported.ring, list->ring_id) ||
         !node_set_equal(&member->reported.membership, &membership))
         delivery_on_new_lists(a, session->cluster);
-    /* A new ring voids the claim in INIT to be the sole holder, unless the node is alone in that ring. */
+    /*
+     * A node may have claimed in INIT to be the sole holder. That claim ends if it joins a new ring with
+     * others.
+     */
     if (member->claim == WIRE_CLAIM_SOLE_HOLDER && membership.count > 1 &&
         !wire_ring_id_equal(member->reported.ring, list->ring_id))
         member->claim = WIRE_CLAIM_LAST_HOLDER;

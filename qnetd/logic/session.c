@@ -30,13 +30,17 @@ struct session *session_find(const struct arbiter *a, uint64_t conn)
 
 /* ---- deadlines ---- */
 
-/* Thousands of unauthenticated connections can expire at once. Votes must not wait until all are closed. */
+/*
+ * Thousands of unauthenticated connections can time out at once. They are closed in batches, with pauses in
+ * between, so that votes are not delayed.
+ */
 #define EXPIRY_BATCH 32
 #define EXPIRY_PAUSE_MS 10
 
 /*
- * Returns after how much silence a member is disconnected. For our device, that is normally no longer than
- * its lease: it has stopped casting the vote by then, and waiting on would only delay the other nodes.
+ * Returns how long a member may be silent before it is disconnected. For our device, that is normally no
+ * longer than its lease. The device has stopped casting the vote by then, and a longer wait would only delay
+ * the other nodes.
  */
 static uint64_t silence_limit_ms(const struct arbiter *a, const struct member *member)
 {
@@ -60,8 +64,9 @@ static uint64_t deadline_of(const struct arbiter *a, const struct session *sessi
 }
 
 /*
- * Each message postpones the true deadline, but the heap entry is only ever moved earlier here; when it comes
- * up too soon it is set again. So a message costs nothing here, however many clients there are.
+ * Each message postpones the session's real deadline, but this function only ever moves the heap entry to an
+ * earlier time. If the entry fires too early, session_on_deadline() sets it again. So an ordinary message
+ * needs no heap operation.
  */
 void session_schedule(struct arbiter *a, struct session *session)
 {

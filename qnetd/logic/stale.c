@@ -10,7 +10,7 @@
  * The set follows the winning partition. It grows at once, so that nobody waits in a rolling reboot. It
  * shrinks only when the winner has proved that it lasts, so that the loser can still take over from a winner
  * that is fenced, or loses power, a moment after the partition. A winner that gets an extended lease must be
- * recorded sooner, and hands the earlier set back if it turns out to be shutting down too.
+ * recorded sooner, but the earlier set is restored if that winner turns out to be shutting down too.
  *
  * Whenever the record may be wrong, it is dropped, and all nodes count as current. Safety from split brain
  * never depends on this file, and no vote waits for its record to be written.
@@ -94,11 +94,12 @@ void stale_on_unknown_id(struct cluster *cluster, uint64_t id)
 }
 
 /*
- * Handles a node that has lost its state file. It is treated like one that has just been added to the node
- * list. Since it leaves the agreement, this happens only once, even if the node stores no new ID for a long
- * time.
+ * Handles a node that has lost its state file, and may have lost its data too. It is treated like a node that
+ * has just been added to the node list, so it is no longer current. If it was the last current node, all
+ * nodes count as current.
  *
- * If it was the last current node, all nodes are current. Its data may be intact, or gone with its disk.
+ * The node is also removed from the agreement, so that this happens only once, even if the node stores no new
+ * ID for a long time.
  */
 static void drop_reinstalled(struct cluster *cluster, uint32_t node_id)
 {
@@ -133,13 +134,15 @@ void stale_review(struct cluster *cluster)
 /* ---- a winner that is shutting down too ---- */
 
 /*
- * When a whole cluster is stopped, some node happens to end last. It has the vote for a moment, gets an
- * extended lease at once because the others have shut down cleanly, and so makes them stale. If it is the
- * standby, the primary would then wait for it at the next start.
+ * Saves the set of current nodes for a possible handback.
  *
- * So a winner whose nodes all shut down cleanly within EXTENDED_DELAY_MS of its vote hands the earlier set
- * back. That much time is not protected after a split either. It hands nothing back if it has reported a
- * promoted resource, because a primary may have acknowledged writes in those seconds.
+ * When a whole cluster is stopped, some node happens to stop last. It has the vote for a moment, and gets an
+ * extended lease at once because the others have shut down cleanly. That makes the others stale. If this node
+ * is the standby, the primary would have to wait for it at the next start.
+ *
+ * So if all winners shut down cleanly within EXTENDED_DELAY_MS of getting the vote, the saved nodes become
+ * current again. Writes in that period are not protected after a split either. There is no handback if a
+ * winner has reported a promoted resource, because a primary may have acknowledged writes in those seconds.
  */
 void stale_on_grant(struct arbiter *a, struct cluster *cluster)
 {
@@ -151,7 +154,10 @@ void stale_on_grant(struct arbiter *a, struct cluster *cluster)
     node_set_fini(&handback->left);
 }
 
-/* Updates the handback: a winner that is back has not left, and a promoted resource cancels the handback. */
+/*
+ * Removes winners that have reconnected from handback.left. Cancels the handback if a winner reports a
+ * promoted resource.
+ */
 static void review_handback(struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -232,8 +238,8 @@ static void grow(struct cluster *cluster)
 
 /*
  * Returns whether the winners have run alone for long enough to make the other nodes stale. This goes by the
- * winner's messages and not by a timer, because the connection of a dead node stays open for seconds. The
- * time runs on through new rings of the same nodes, and through new connections.
+ * winner's messages and not by a timer, because the connection of a dead node stays open for seconds. Neither
+ * a new ring of the same nodes nor a new connection restarts the period.
  */
 bool stale_is_due(const struct cluster *cluster, const struct member *member)
 {

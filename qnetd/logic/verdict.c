@@ -4,9 +4,9 @@
 #include <stdio.h>
 
 /*
- * 2nodelms decides as lms does: with one client on each side the score is 2, 1 or 0 for heuristics pass,
- * undefined or fail, which is the upstream order, and then the tie-breaker decides (docs/spec/arbitration.md
- * sections 5, 7.4; docs/spec/defects.md U8).
+ * 2nodelms can share lms_decide(). With one client on each side, the score is 2 if heuristics pass, 1 if they
+ * are undefined, and 0 if they fail. That is upstream's order. If the scores are equal, the tie-breaker
+ * decides (docs/spec/arbitration.md sections 5, 7.4; docs/spec/defects.md U8).
  */
 const struct algorithm algorithm_table[WIRE_ALGORITHM_COUNT] = {
     [WIRE_ALGORITHM_TEST] = {.decide = NULL},

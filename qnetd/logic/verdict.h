@@ -99,9 +99,10 @@ bool view_is_promised(const struct view *view);
     "the vote is promised to the other node, which was elected while the arbiter was away"
 
 /*
- * Fills the verdict; its reason reads "ALGORITHM: WHY: nodes 1,2 get the vote, nodes 3,4 | 5 do not", each
- * part where it applies. "Get", not "have": a dead node's vote may have to end first. `rule` is the code for
- * `why`.
+ * Fills in the verdict. `rule` is the code that corresponds to the text `why`.
+ *
+ * The reason reads "ALGORITHM: WHY: nodes 1,2 get the vote, nodes 3,4 | 5 do not", without the parts that do
+ * not apply. It says "get" instead of "have", because a dead node's vote may have to expire first.
  */
 void verdict_set(struct verdict *verdict, const struct view *view, int winner, enum verdict_rank rank,
                  enum cause_rule rule, const char *why);
@@ -114,8 +115,8 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict);
 void lms_decide(const struct view *view, struct verdict *verdict);
 
 /*
- * All that differs by algorithm. The protocol around the votes is what upstream devices expect
- * (docs/spec/arbitration.md section 3).
+ * The properties in which the algorithms differ. Each algorithm's way of sending votes matches what
+ * upstream's device expects (docs/spec/arbitration.md section 3).
  */
 struct algorithm {
     /* Chooses the winner. If this is NULL, each report is answered with ACK, and no grants are tracked. */

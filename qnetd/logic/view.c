@@ -4,8 +4,8 @@
  * docs/spec/defects.md P8, U13 to U15).
  *
  * Clients that report the same ring and the same members form one partition. The reports are consistent if no
- * two partitions overlap. That one test catches both a node that lists another which disagrees, and two
- * partitions that list the same silent node.
+ * two partitions overlap. That one test catches two cases: node 1 lists node 2 although node 2 reports
+ * another ring, or two partitions list the same silent node.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,8 +93,8 @@ static void explain_overlap(struct view_storage *storage, const struct view_part
 }
 
 /*
- * Returns whether any partitions overlap. Of two that do, it marks the one with the older ring as disputed,
- * or both if their ring numbers are equal.
+ * Returns whether any partitions overlap. In each overlapping pair, the partition with the older ring is
+ * marked as disputed. If the ring numbers are equal, both are.
  */
 static bool find_overlap(struct view_storage *storage)
 {
@@ -149,7 +149,10 @@ static void locate_nodes(struct view_storage *storage, const struct cluster *clu
     }
 }
 
-/* Removes the nodes that now count in another ring. A hung core keeps reporting its old membership. */
+/*
+ * Removes from the partition the nodes that have moved on to another ring. A node whose core hangs still
+ * lists them, because it keeps reporting its old membership.
+ */
 static void drop_moved_on(struct view_partition *partition, const struct node_set *named,
                           const struct whereabouts *places)
 {
@@ -278,7 +281,10 @@ void view_fini(struct view_storage *storage)
 
 void view_warn(struct arbiter *a, struct cluster *cluster, const struct view *view)
 {
-    /* A disputed list may be odd only because a node that was removed has been switched on again. */
+    /*
+     * Do not warn of an odd number while the node lists differ. The extra node may be one that was removed
+     * and has been switched on again.
+     */
     bool odd = algorithm_table[cluster->algorithm].single_vote && view->config->count % 2 == 1 &&
                !view->config_disputed;
     bool stray = cluster->tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID &&

@@ -22,7 +22,9 @@ struct held_header {
 
 static void queue_event(struct server_actions *actions, const struct arbiter_event *event)
 {
-    /* A lost event would break the contract with the arbiter, and a vote could be given twice. */
+    /*
+     * Abort if memory runs out. A lost event would break the step contract, and a vote could be given twice.
+     */
     q_require_memory(ARRAY_HAS_ROOM(actions->events, actions->event_count, actions->event_capacity));
     actions->events[actions->event_count++] = *event;
 }
@@ -37,7 +39,7 @@ bool server_actions_take_event(struct server_actions *actions, struct arbiter_ev
     return true;
 }
 
-/* A connection that fails while actions are carried out is closed at once and reported afterwards. */
+/* Closes a connection that has failed during an action, and queues an event that tells the arbiter. */
 static void lose(struct server_actions *actions, struct connection *connection)
 {
     struct arbiter_event event = {.type = ARBITER_EV_DISCONNECTED,
@@ -58,7 +60,7 @@ void server_actions_note_member(struct server_actions *actions, struct connectio
     const struct tls_peer_names *certificate;
     struct roster_arrival arrival;
 
-    /* A connection can fail while its INIT is answered, before the arbiter learns of that. */
+    /* Also skip a connection that failed while its INIT was answered. The arbiter has not been told yet. */
     if (member == NULL || connection_table_get(actions->connections, connection->id) == NULL)
         return;
     connection_set_member(actions->connections, connection);
@@ -192,7 +194,10 @@ static void hold(struct server_actions *actions, struct connection *connection, 
     q_require_memory(!connection->held.failed);
     if (connection->held_count++ == 0)
         LIST_INSERT_HEAD(&actions->holding, connection, holding);
-    /* Echoes can wait for the regular keep-alive, and unauthenticated clients must not load etcd. */
+    /*
+     * Send the next keep-alive early, with two exceptions. Echo replies can wait for the regular keep-alive,
+     * and unauthenticated clients must not be able to put load on etcd.
+     */
     if (connection->member && message_type(bytes) != WIRE_ECHO_REPLY)
         group_hurry(actions->group);
 }
@@ -239,14 +244,17 @@ static void carry_out_send(struct server_actions *actions, const struct actions 
 
     if (connection == NULL) /* the connection was just lost, and the arbiter will be told */
         return;
-    /* INIT_REPLY is the first message that depends on the state of the cluster. */
+    /*
+     * In an etcd group, messages that depend on the cluster's state are held until a later keep-alive
+     * succeeds. INIT_REPLY is the first of them.
+     */
     if (actions->group != NULL && message_type(bytes) == WIRE_INIT_REPLY)
         connection->needs_proof = true;
     if (!connection->needs_proof) {
         (void)send_now(actions, connection, bytes, action->data.size, more);
         return;
     }
-    /* An INIT that had to wait for etcd may have been accepted only now. */
+    /* Check whether the client has become a member: an INIT that waited for etcd is accepted only now. */
     server_actions_note_member(actions, connection);
     hold(actions, connection, bytes, action->data.size);
 }

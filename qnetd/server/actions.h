@@ -64,8 +64,9 @@ void server_actions_note_nodes(struct server_actions *actions, struct connection
                                const struct wire_message *message);
 
 /*
- * Returns whether this is a device's notice that it is being stopped. That is only for the roster. It must
- * get no answer, which could fail and so hide the clean shutdown that follows.
+ * Returns whether the message is a device's notice that it is being stopped, and if so tells the roster. The
+ * caller must not answer such a notice. The send could fail, and the arbiter would then miss the clean
+ * shutdown that follows.
  */
 bool server_actions_note_stop(struct connection *connection, const struct wire_message *message);
 

@@ -90,7 +90,10 @@ struct connection_table {
     uint32_t freed_count;      /* how many connections were freed; the server resets this */
 };
 
-/* Creates an empty table. Q_ERR_IO, with errno. connection_table_fini() is needed in any case. */
+/*
+ * Creates an empty table. On failure it returns Q_ERR_IO, with errno set. Call connection_table_fini() even
+ * then.
+ */
 enum q_err connection_table_init(struct connection_table *table, const struct message_stream_limits *limits);
 
 /* Closes and frees all connections, and closes the epoll sets. */
@@ -117,7 +120,7 @@ void connection_set_member(struct connection_table *table, struct connection *co
 /* Returns whether unusually many unauthenticated clients share this connection's origin. */
 bool connection_origin_is_crowded(const struct connection_table *table, const struct connection *connection);
 
-/* Registers the socket in the epoll set, and for the events, that its state now calls for. Q_ERR_IO. */
+/* Updates the socket's epoll set and events to match the connection's state. Returns Q_ERR_IO on failure. */
 enum q_err connection_watch(const struct connection_table *table, struct connection *connection);
 
 /*

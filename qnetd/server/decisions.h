@@ -30,21 +30,21 @@ struct decision {
 struct decisions {
     struct decision *entries[DECISIONS_KEPT]; /* decision n is at index n % DECISIONS_KEPT */
     uint64_t newest_seq;                      /* 0 before the first decision */
-    /* This many of all entries so far were arrivals and departures. */
+    /* How many of all entries since the start were arrivals or departures. */
     uint64_t presence_count;
-    /* The daemon started at this time of the wall clock. */
+    /* When the daemon started, in milliseconds since 1970. */
     int64_t started_ms;
 };
 
 void decisions_fini(struct decisions *decisions);
 
-/* Appends a decision. Without memory the entry is left out and its number is not used. */
+/* Appends a decision. If memory runs out, the entry is left out, and its number is skipped. */
 void decisions_add(struct decisions *decisions, int64_t wall_ms, struct wire_bytes cluster_name,
                    const char *cause, const char *text);
 
 /*
- * Appends that a node has arrived or left. `what` is DECIDED_CONNECTED, DECIDED_STOPPED or DECIDED_LOST. The
- * node was last heard `silent_s` earlier.
+ * Appends an entry for a node that has arrived or left. `what` is DECIDED_CONNECTED, DECIDED_STOPPED or
+ * DECIDED_LOST. The node was last heard `silent_s` earlier.
  */
 void decisions_add_presence(struct decisions *decisions, int64_t wall_ms, struct wire_bytes cluster_name,
                             enum cause_decided what, uint32_t node_id, uint32_t silent_s);

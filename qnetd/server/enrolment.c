@@ -18,9 +18,9 @@
 #define RECORD_TYPE_HANDSHAKE 0x16
 #define PROGRAM_CHANNEL 3
 /*
- * The send buffer of the socket to the enrolment program, with room for about 170 connections. Any that do
- * not fit are refused, even those of real nodes, so it has to last until the program is scheduled on a busy
- * machine.
+ * The size of the send buffer of the socket to the enrolment program, enough for about 170 connections. When
+ * the buffer is full, even real nodes are refused. So it must hold all connections that arrive while the
+ * program waits for the CPU on a busy machine.
  */
 #define BUFFER_SIZE 65536
 
@@ -55,7 +55,10 @@ bool enrolment_is_wanted(int fd)
     return recv(fd, &first, 1, MSG_PEEK | MSG_DONTWAIT) == 1 && first == RECORD_TYPE_HANDSHAKE;
 }
 
-/* Starts the enrolment program. Returns 0 or an errno. Unlike fork(), this stays fast in a large process. */
+/*
+ * Starts the enrolment program. Returns 0 or an errno. Unlike fork(), posix_spawn() stays fast in a large
+ * process.
+ */
 static int spawn(const struct settings *settings, int channel)
 {
     char buffer[CERTS_PATH_SIZE];

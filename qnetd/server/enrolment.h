@@ -2,7 +2,8 @@
 /*
  * Hands nodes that want to enrol to the program corosync-qnetd-enrol, starting it if necessary
  * (docs/design/enrolment.md). Such a client begins with TLS instead of a message. The arbiter passes its
- * socket on without reading from it, and never waits for the program. Embedded in the daemon.
+ * socket on without reading from it, and never waits for the program. The state is a field of struct daemon
+ * in main.c.
  */
 #ifndef QUORATE_QNETD_SERVER_ENROLMENT_H
 #define QUORATE_QNETD_SERVER_ENROLMENT_H
@@ -13,7 +14,7 @@
 #include "common/base/err.h"
 #include "qnetd/settings.h"
 
-/* A program that does not come up, or dies, is tried again no sooner than this. */
+/* The shortest time between two starts of the enrolment program, in case it fails to start or dies. */
 #define ENROLMENT_RESTART_MS 2000
 
 struct enrolment {
@@ -35,8 +36,9 @@ bool enrolment_offered(const struct enrolment *enrolment);
 bool enrolment_is_wanted(int fd);
 
 /*
- * Passes the connection on; the caller closes its own descriptor in any case. Q_ERR_AGAIN: the program is
- * busy, or was started too recently to be started again. Q_ERR_IO: it cannot be started.
+ * Passes the connection to the enrolment program. The caller closes its own descriptor in any case. Returns
+ * Q_ERR_AGAIN if the program is busy, or if it is too soon to restart it. Returns Q_ERR_IO if the program
+ * cannot be started.
  */
 enum q_err enrolment_pass_on(struct enrolment *enrolment, int fd, const char *peer, uint32_t origin);
 

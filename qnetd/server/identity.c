@@ -11,7 +11,7 @@
 #include "common/os/clock.h"
 #include "common/tls/expiry.h"
 
-/* A wrong clock affects every client, and a few lines say enough. */
+/* The rate limit for warnings about a wrong clock, which would otherwise be logged for every client. */
 #define CLOCK_WARNINGS_BURST 3
 #define CLOCK_WARNINGS_REFILL_MS 600000
 

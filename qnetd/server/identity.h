@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The arbiter's certificate and its trusted CAs. They are loaded at startup, reloaded on SIGHUP or when their
- * files change, and checked for expiry. If a reload fails, the old ones stay in use. Embedded in the daemon,
- * and empty with -s off.
+ * files change, and checked for expiry. If a reload fails, the old ones stay in use. With -s off, nothing is
+ * loaded.
  */
 #ifndef QUORATE_QNETD_SERVER_IDENTITY_H
 #define QUORATE_QNETD_SERVER_IDENTITY_H
@@ -22,12 +22,12 @@ struct identity {
     struct tls_file_watch files;         /* detects changes to the credentials' files */
 };
 
-/* Returns the directory and form of the certificates; borrows from settings or from `buffer`. */
+/* Returns the directory and the format of the certificates. The result points into `settings` or `buffer`. */
 struct certs_place identity_place(const struct settings *settings, char buffer[CERTS_PATH_SIZE]);
 
 /*
- * Loads the credentials at start and logs what an administrator should know. Any error but Q_OK: why
- * says what is wrong and what to do.
+ * Loads the credentials at startup, and logs what an administrator should know. After an error, `why` says
+ * what is wrong and what to do.
  */
 enum q_err identity_open(struct identity *identity, const struct settings *settings, struct q_failure *why);
 void identity_close(struct identity *identity);

@@ -66,7 +66,9 @@ static int open_wildcard(const struct settings *settings, const char **step)
         fd = open_at((struct sockaddr *)&any6, sizeof(any6), backlog, step);
         if (fd >= 0 || settings->family == SETTINGS_FAMILY_IPV6)
             return fd;
-        /* A host without IPv6 still has IPv4; anything else (address in use) is an error. */
+        /*
+         * Fall back to IPv4 only if the host has no IPv6. Any other error, such as a port in use, is final.
+         */
         if (errno != EAFNOSUPPORT && errno != EADDRNOTAVAIL)
             return -1;
     }

@@ -52,7 +52,10 @@ bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const s
 /* Logs why the server itself, not the voting logic, has closed a connection. */
 void note_log_closed(struct note_log *log, const char *peer, const char *why, uint64_t now_ms);
 
-/* Logs a client that hung up after PREINIT, as a device does that cannot use the arbiter's `tls` mode. */
+/*
+ * Logs a client that hung up after PREINIT. A device does that if its TLS setting is incompatible with `tls`,
+ * the arbiter's setting. Nothing is logged if the arbiter accepts both TLS and plain text.
+ */
 void note_log_tls_mismatch(struct note_log *log, const char *peer, enum wire_tls_supported tls,
                            uint64_t now_ms);
 

@@ -24,12 +24,15 @@ struct refusals {
     struct refusal items[REFUSALS_MAX];
 };
 
-/* Remembers a refused client. `peer` is "ADDRESS:PORT". The oldest entry makes room. */
+/* Remembers a refused client. `peer` is "ADDRESS:PORT". If the list is full, the oldest entry is replaced. */
 void refusals_add(struct refusals *refusals, const char *peer, const char *why, uint64_t now_ms);
 
 void refusals_forget(struct refusals *refusals, const char *peer);
 
-/* Returns the newest of the recent refusals, or NULL if there is none. *count becomes their number. */
+/*
+ * Returns the newest of the recent refusals, or NULL if there is none. Sets *count to the number of recent
+ * refusals.
+ */
 const struct refusal *refusals_newest(const struct refusals *refusals, uint64_t now_ms, unsigned *count);
 
 #endif

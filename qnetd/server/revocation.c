@@ -36,8 +36,9 @@ static bool read_list(struct revocation_watch *watch)
 }
 
 /*
- * Watches the present directory, which may have replaced the one that was watched before. Notices what the
- * tool does (a rename), and an administrator who edits or removes the list by hand.
+ * Watches the certificate directory. This is repeated at each reload, because the directory may have been
+ * replaced. The events cover the rename that quorate revoke does, and an administrator who edits or removes
+ * the list by hand.
  */
 static void watch_directory(struct revocation_watch *watch)
 {

@@ -35,7 +35,10 @@ void revocation_close(struct revocation_watch *watch);
 /* Reads the list again; calls on_change if that succeeds. */
 void revocation_reload(struct revocation_watch *watch);
 
-/* Returns why a client with this certificate (may be NULL) must be disconnected, as a clause, or NULL. */
+/*
+ * Returns why a client with this certificate must be disconnected, or NULL if it may stay. The text is a
+ * clause for a log line. `peer` is NULL for a client without a certificate.
+ */
 const char *revocation_reason(const struct revocation_watch *watch, const struct tls_peer_names *peer);
 
 #endif

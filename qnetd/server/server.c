@@ -25,7 +25,10 @@
 #define UNAUTHENTICATED_SHARE_MS 5
 #define QUEUE_SHARE_MS 2
 
-/* Reads and messages in one turn of a connection. Before INIT, a client sends one short message at a time. */
+/*
+ * The limits on reads and messages in one turn of a connection. Before INIT the limit is low, because a real
+ * client then sends one short message at a time.
+ */
 #define MEMBER_STEPS_PER_TURN 64
 #define UNAUTHENTICATED_STEPS_PER_TURN 4
 #define HANGUP_TURNS_MAX 4 /* enough for the last messages of any real device */
@@ -61,7 +64,10 @@ static void arm_timer(struct server *server)
     }
 }
 
-/* Stamps the event with the current time, because the arbiter requires that time never goes backwards. */
+/*
+ * Runs one step of the arbiter, and carries out its actions. The event gets its time only here, so that time
+ * never goes backwards for queued events.
+ */
 static void one_step(struct server *server, struct arbiter_event *event)
 {
     assert(!server->stepping);
@@ -154,10 +160,11 @@ static void disconnect(struct server *server, struct connection *connection)
 static void on_readiness(struct server *server, struct connection *connection);
 
 /*
- * Finishes the node's previous connection if the node has closed it. A node that reconnects can overtake the
- * hang-up of its previous connection, because the epoll sets are served independently. Its INIT would be
- * refused as a duplicate, so that hang-up is handled first. Returns true if it was, which overwrites
- * server->message.
+ * Handles the hang-up of the node's previous connection, if one is pending. Returns true if it did, in which
+ * case server->message may have been overwritten.
+ *
+ * The epoll sets are served independently, so a new INIT can be read before that hang-up. The INIT would then
+ * be refused as a duplicate.
  */
 static bool finish_previous_connection(struct server *server, const struct connection *connection)
 {
@@ -231,7 +238,9 @@ static void pass_on(struct server *server, struct connection *connection)
     disconnect(server, connection);
 }
 
-/* Examines the first input of a connection, if enrolment is offered. */
+/*
+ * Returns whether the client wants to enrol: enrolment is offered, and its first byte begins a TLS handshake.
+ */
 static bool begins_with_tls(struct server *server, struct connection *connection)
 {
     if (connection->begun || !enrolment_offered(server->enrolment))
@@ -318,7 +327,7 @@ static void on_secured(struct server *server, struct connection *connection)
         return;
     }
     refusals_forget(&server->refusals, connection->peer);
-    /* INIT may have come with the end of the handshake. */
+    /* Read at once, because INIT may have arrived together with the end of the handshake. */
     on_input(server, connection);
 }
 
@@ -747,8 +756,9 @@ void server_tidy(struct server *server)
 
     connection_table_free_closed(table); /* the group's callbacks may have closed some */
     /*
-     * After thousands of connections, malloc_trim() takes a second, during which nobody gets a vote. Clients
-     * that have lost their connections return at once and need the memory again, so wait until that is over.
+     * Return memory only once no more connections are closing, and no handshake is under way. After thousands
+     * of connections, malloc_trim() takes a second, during which nobody gets a vote. Besides, clients that
+     * have just lost their connections return at once, and need the memory again.
      */
     is_calm = table->freed_count == server->freed_before && table->handshake_count == 0;
     if (is_calm && table->freed_count >= TIDY_CONNECTIONS) {

@@ -76,7 +76,7 @@ struct server {
     struct wire_message message; /* the message being handled; too large for the stack */
 };
 
-/* Starts listening. Q_ERR_IO, Q_ERR_NO_MEMORY. server_fini() is needed in any case. */
+/* Starts listening. May fail with Q_ERR_IO or Q_ERR_NO_MEMORY. Call server_fini() even after a failure. */
 enum q_err server_init(struct server *server, struct q_failure *why);
 
 /* Closes all connections without sending a message, so clients keep their state. */

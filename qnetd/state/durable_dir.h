@@ -34,22 +34,28 @@ struct durable_dir {
     int error; /* errno value of the newest write; 0: it succeeded, or there was none */
 };
 
-/* Prepares to write records to `path`, but does not touch the disk. Q_ERR_NO_MEMORY. */
+/* Prepares to write records to `path`, but does not touch the disk. May fail with Q_ERR_NO_MEMORY. */
 enum q_err durable_dir_open(struct durable_dir *dir, qb_loop_t *loop, const char *path,
                             durable_dir_event_fn on_event, void *context);
 
-/* Reports every record that can be read, and logs the others. Blocks. */
+/* Passes each readable record to on_event, and logs the unreadable ones. This blocks on the disk. */
 void durable_dir_restore(struct durable_dir *dir);
 
 /* Starts ARBITER_ACT_SAVE. The event loop delivers ARBITER_EV_SAVED later. False if out of memory. */
 bool durable_dir_save(struct durable_dir *dir, const struct actions *list,
                       const struct arbiter_action *action);
 
-/* Reads every file with this prefix. One that cannot be read is logged, with the `consequence`. Blocks. */
+/*
+ * Passes the contents of each file with this prefix to on_file. If a file is unreadable, it logs an error
+ * that ends with the sentence `consequence`. This blocks on the disk.
+ */
 void durable_dir_read(struct durable_dir *dir, const char *prefix, durable_dir_file_fn on_file, void *context,
                       const char *consequence);
 
-/* Replaces the cluster's file with this prefix, or removes it if `bytes` is NULL. False without memory. */
+/*
+ * Replaces the cluster's file with this prefix, or removes it if `bytes` is NULL. Returns false if memory
+ * runs out.
+ */
 bool durable_dir_write(struct durable_dir *dir, const char *prefix, struct wire_bytes cluster_name,
                        const void *bytes, size_t size);
 void durable_dir_on_written(struct durable_dir *dir, durable_dir_written_fn on_written, void *context);

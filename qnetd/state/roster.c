@@ -104,7 +104,7 @@ static void remove_cluster(struct roster *roster, struct roster_cluster *cluster
     free(cluster);
 }
 
-/* Finds or adds the node. NULL without memory. */
+/* Finds or adds the node. Returns NULL if memory runs out. */
 static struct roster_node *get_node(struct roster_cluster *cluster, uint32_t id)
 {
     struct roster_node **place = &cluster->nodes, *node;
@@ -128,7 +128,10 @@ static void set_name(struct roster_node *node, const char *name)
     node->name = strdup(name);
 }
 
-/* Decides whether to remember the cluster. The administrator must be able to type its name to forget it. */
+/*
+ * Decides whether to remember the cluster. A cluster with an unprintable name is never remembered, because
+ * the administrator could not type that name into quorate forget.
+ */
 static void keep(struct roster *roster, struct roster_cluster *cluster, bool is_verified)
 {
     struct wire_bytes name = cluster->name;
@@ -251,9 +254,11 @@ static void on_written(void *context, int error)
 }
 
 /*
- * Schedules a write of the cluster's file. A departure can wait for the rate limit, because after a restart
- * "connected" only means "seen before the restart". But a recorded departure is wrong as soon as the node is
- * back, so that is corrected at once.
+ * Schedules a write of the cluster's file.
+ *
+ * A departure can wait for the rate limit. Until then the file lists the node as connected, which a restarted
+ * arbiter only shows as "seen before the restart". But if the file lists a node as gone although it is back,
+ * the file is wrong, and is corrected at once.
  */
 static void on_change(struct roster *roster, struct roster_cluster *cluster)
 {

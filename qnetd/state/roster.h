@@ -21,7 +21,7 @@
 #include "qnetd/logic/arbiter.h"
 #include "qnetd/state/durable_dir.h"
 
-/* Anybody can invent clusters where no certificate is required, so only this many of them are remembered. */
+/* The limit on remembered clusters that have shown no certificate, since anybody can invent such clusters. */
 #define ROSTER_UNVERIFIED_MAX 32
 #define ROSTER_ADDRESS_SIZE 64
 
@@ -35,7 +35,7 @@ struct roster_node {
     bool is_configured;
     /* The cluster's file says that the node is not connected. */
     bool is_saved_as_gone;
-    /* The node has not returned since a restart of the arbiter, and last_seen_s is only the time of that. */
+    /* The node has not returned since the arbiter restarted. last_seen_s holds the time of that restart. */
     bool is_before_restart;
     /* The node's device has announced a clean shutdown. */
     bool was_stopped;
@@ -101,13 +101,16 @@ struct roster_arrival {
 
 void roster_init(struct roster *roster, struct durable_dir *durable, bool is_shared);
 
-/* Reads the files, before any client connects. Blocks. */
+/* Reads the files, before any client connects. This blocks on the disk. */
 void roster_restore(struct roster *roster);
 
 /* Queues the writes that are due, and frees everything. Also allowed on a zeroed struct. */
 void roster_fini(struct roster *roster);
 
-/* Records a connected node. The result is valid until it is passed to roster_leave(). NULL without memory. */
+/*
+ * Records a connected node. The result is valid until it is passed to roster_leave(). It is NULL if memory
+ * runs out.
+ */
 struct roster_node *roster_join(struct roster *roster, const struct roster_arrival *arrival);
 void roster_leave(struct roster *roster, const struct arbiter *arbiter, struct roster_node *node,
                   int64_t last_seen_s);

@@ -22,7 +22,7 @@
 #define RECORD_PREFIX "cluster-"
 #define TEMPORARY_NAME "writing"
 
-/* An instance that is just stopping may still hold the directory. */
+/* Locking the directory is retried for two seconds, because an arbiter that is stopping may still hold it. */
 #define TAKEOVER_TRIES 40
 #define TAKEOVER_PAUSE_US 50000
 
@@ -41,7 +41,10 @@ static const char *check_and_lock(int fd)
 {
     struct stat status;
 
-    /* Whoever can remove a record can make the next arbiter give the vote away too early. */
+    /*
+     * Refuse a directory that others can write to. By removing a record, they could make the next arbiter
+     * grant the vote too early.
+     */
     if (fstat(fd, &status) != 0 || status.st_uid != geteuid() || (status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
         return "it belongs to another user, or others can write to it";
     for (int i = 0; i < TAKEOVER_TRIES; i++) {
@@ -78,7 +81,7 @@ static bool read_file(int directory_fd, const char *name, size_t limit, struct q
     return fd >= 0 && file_read(fd, limit, bytes);
 }
 
-/* Decodes the record in a file. The caller frees it in any case. */
+/* Reads and decodes the record in a file. The caller frees the record, even after a failure. */
 static bool read_record(const struct state_dir *state, const char *file_name, struct q_buf *bytes,
                         struct grant_record *record)
 {
@@ -242,7 +245,7 @@ static void restore_record(struct state_dir *state, const char *file_name, const
 {
     const struct restore *restore = context;
 
-    /* Records from an earlier boot mean nothing any more. */
+    /* Remove a record that is damaged, or that is not known to be from this boot. */
     if (record == NULL || !state->known_marker)
         unlinkat(state->fd, file_name, 0);
     else
@@ -310,7 +313,7 @@ enum state_dir_status state_dir_status(const struct state_dir *state)
     return STATE_DIR_WORKING;
 }
 
-/* Returns whether a later start will know from the records whatever we have granted. */
+/* Returns whether the records list every vote that this arbiter has granted. */
 static bool records_are_complete(const struct state_dir *state)
 {
     return state->records_grants && state_dir_status(state) == STATE_DIR_WORKING;

@@ -5,7 +5,7 @@
  *
  *  - The marker was written during this boot.
  *  - The lock file is exactly as the marker's writer left it, so no other arbiter has run since.
- *  - The writer was alive more recently than a vote can last.
+ *  - The downtime was no longer than the longest recorded lease, or no longer than a minute.
  *  - The writer knew all grants itself, and could record every one.
  *
  * Otherwise the arbiter starts with a grace period, which only costs time. If the writer was itself in a
@@ -24,10 +24,7 @@
 #include "common/daemon/pid_lock.h"
 #include "qnetd/logic/arbiter.h"
 
-/*
- * The marker is to be touched about this often, so that a later start knows for how long no arbiter was
- * running.
- */
+/* How often to call state_dir_touch(). The marker's time tells the next arbiter how long the downtime was. */
 #define STATE_DIR_TOUCH_MS 5000
 
 #define STATE_DIR_NAME_SIZE (GRANT_RECORD_FILE_NAME_SIZE + 8) /* "cluster-" plus the record's name */
@@ -60,10 +57,11 @@ struct state_dir {
 typedef void (*state_dir_record_fn)(void *context, const struct grant_record *record);
 
 /*
- * Takes over the directory (created 0700 if missing), logs what keeps it from being used, and checks its
- * contents: unknown_since_ms and start_reason. `unknown_ms_max`: the longest that any vote can last.
- * `records_grants`: the arbiter will ask for a record before each grant; if not (vote_lease=upstream), the
- * records go out of date and no later start may trust them.
+ * Opens and locks the directory, and creates it with mode 0700 if it is missing. Logs why if it is unusable.
+ * Then checks whether the records can be trusted, and sets unknown_since_ms and start_reason.
+ *
+ * unknown_ms_max is the longest time that any vote can last. records_grants is false with vote_lease=upstream
+ * or with etcd. The records here then go out of date, so no later start may trust them.
  */
 void state_dir_open(struct state_dir *state, const char *path, const struct pid_lock *lock,
                     uint64_t unknown_ms_max, bool records_grants);
@@ -87,8 +85,8 @@ enum arbiter_persist_result state_dir_rewrite(struct state_dir *state, struct wi
 void state_dir_touch(struct state_dir *state);
 
 /*
- * Closes the directory at a clean exit, after the lock file was removed. `lock_directory` is what that file's
- * directory looks like now.
+ * Closes the directory at a clean exit, after the lock file was removed. `lock_directory` is the present
+ * state of the directory that held the lock file.
  */
 void state_dir_close(struct state_dir *state, const struct pid_lock_trace *lock_directory);
 

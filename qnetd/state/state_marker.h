@@ -17,9 +17,9 @@
 struct state_marker {
     char boot_id[40];
     bool trusted; /* the writer has recorded every grant it knew */
-    /* When the first arbiter in an unbroken chain started without knowing earlier grants, CLOCK_BOOTTIME; 0:
-     * all of them knew everything. A restart must not shorten the startup grace period that such a start
-     * demands.
+    /*
+     * Grants from before this time (CLOCK_BOOTTIME) may be unknown. It is 0 if all grants are known. Each
+     * restart passes the value on, so that it does not cut a startup grace period short.
      */
     uint64_t unknown_since_ms;
     bool clean;                      /* the writer shut down cleanly, and removed its lock file */
@@ -33,8 +33,8 @@ size_t state_marker_encode(const struct state_marker *marker, char text[STATE_MA
 bool state_marker_decode(const char *text, size_t size, struct state_marker *marker);
 
 /*
- * Returns why records beside this marker are incomplete, for the log; NULL: they are complete.
- * `longest_lease_ms` is the longest that a record names.
+ * Returns why the records beside this marker cannot be trusted, as text for the log, or NULL if they can.
+ * longest_lease_ms is the longest lease in any of the records.
  */
 const char *state_marker_doubt(const struct state_marker *marker, const char *boot_id, uint64_t now_boot_ms,
                                uint64_t longest_lease_ms, const struct pid_lock *lock);

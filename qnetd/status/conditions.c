@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's conditions that can be read off its state. Those that only a failed call reveals are set
- * where that call is made.
+ * Sets and clears those conditions (lasting problems) that follow from the arbiter's state. A condition that
+ * results from a failed call is set at that call instead.
  */
 #include <string.h>
 #include <time.h>

@@ -433,8 +433,8 @@ void status_list_json(const struct status_source *source, struct wire_bytes clus
 /* ---- overview ------------------------------------------------------------------------------------------ */
 
 /*
- * Returns the lowest node ID in the node's partition, by its own report or else by that of a node which sees
- * it. 0: not known.
+ * Identifies the node's partition by its lowest node ID. The partition comes from the node's own report, or
+ * else from the report of another node that lists it. Returns 0 if the partition is unknown.
  */
 static uint32_t partition_of(const struct cluster *cluster, const struct member *member, uint32_t node_id)
 {
@@ -503,7 +503,10 @@ static json_t *overview_cause(const struct status_source *source, const struct c
     return text_or_null(cause);
 }
 
-/* Returns the cause for a cluster without connections: which nodes have the latest data, if not all do. */
+/*
+ * Returns the cause for a cluster without connections. It lists the nodes that have the latest data, and is
+ * null if no node is stale.
+ */
 static json_t *vanished_cause(const struct agreement *agreement)
 {
     char cause[FIELDS_SIZE] = "";

@@ -57,7 +57,10 @@ void status_list_json(const struct status_source *source, struct wire_bytes clus
 /* Appends one page of the roster: a summary of each cluster, including those that have vanished. */
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
                           struct q_buf *out);
-/* Appends a cluster of the roster, with each certificate's name and identity. An unknown one has no nodes. */
+/*
+ * Appends one cluster of the roster, with the name and the identity from each node's certificate. For an
+ * unknown cluster, the list of nodes is empty.
+ */
 void status_roster_json(const struct status_source *source, struct wire_bytes cluster_name,
                         struct q_buf *out);
 
@@ -67,10 +70,13 @@ void status_decisions_json(const struct status_source *source, struct wire_bytes
 
 #define STATUS_WARNING_SIZE 512
 
-/* Begins and ends the conditions that follow from the daemon's state. Takes constant time. */
+/* Sets and clears the conditions that are about the daemon as a whole. */
 void status_review(const struct status_source *source);
 
-/* Sets and ends the conditions that are about clusters. It visits every cluster, so it is for a timer. */
+/*
+ * Sets and clears the conditions that are about single clusters. This visits every cluster, so call it from a
+ * timer.
+ */
 void status_review_clusters(const struct status_source *source);
 
 /*

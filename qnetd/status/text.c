@@ -274,7 +274,9 @@ void status_list_text(const struct status_source *source, bool verbose, struct w
                                         : arbiter_first_cluster(source->arbiter);
 
     while (cluster != NULL) {
-        /* pcs assumes that every listed cluster is connected. */
+        /*
+         * Skip clusters that have only expiring grants: pcs assumes that every listed cluster is connected.
+         */
         if (cluster->connected_count > 0)
             put_cluster(source, out, cluster, verbose);
         cluster = cluster_name.data != NULL ? NULL : arbiter_next_cluster(cluster);
