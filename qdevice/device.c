@@ -191,7 +191,7 @@ static void overrule(struct agent_status *status, enum cause_vote vote, const ch
     snprintf(status->cause, sizeof(status->cause), "vote=%s", cause_vote_names[vote]);
 }
 
-/* The node may lack the vote although the agent wants to cast it. */
+/* Corrects the agent's status, because corosync may not count the vote that the agent wants to cast. */
 void device_get_status(const struct device *device, struct agent_status *status)
 {
     const struct voting_report *report = &device->voter.supervisor.report;
@@ -212,8 +212,9 @@ void device_get_status(const struct device *device, struct agent_status *status)
 }
 
 /*
- * Tells the event log when corosync has accepted another vote, and why. When a lease ends, the voter may
- * cast NO just before the agent does; the reason is then logged as soon as the agent has one.
+ * Writes to the event log when the vote that corosync has accepted changes, and why it changed. When a lease
+ * ends, the voter may cast NO just before the agent notices. The reason is then logged separately, as soon as
+ * the agent has one.
  */
 static void log_vote(void *context)
 {
@@ -228,7 +229,7 @@ static void log_vote(void *context)
         enum logged_vote vote = agent_is_forced(device->agent) ? LOGGED_FORCED : LOGGED_YES;
 
         if (device->logged_vote == LOGGED_FORCED && voter->command.cast != AGENT_CAST_YES)
-            return; /* the forced vote has ended, and this report is from before */
+            return; /* the forced vote has ended, so this report of YES is outdated */
         if (device->logged_vote != vote)
             event_log_vote(true, vote == LOGGED_FORCED ? EVENT_LOG_FORCED : EVENT_LOG_GRANTED);
         device->logged_vote = vote;
@@ -282,8 +283,8 @@ static void on_core_event(void *context, struct agent_event *event)
     if (event->type == AGENT_EV_CORE_NODELIST) {
         event_log_members(event->u.nodelist.members, event->u.nodelist.member_count);
         /*
-         * Probe now: a node that shuts down hands its primary over first, and the arbiter must learn where
-         * that runs (qnetd/logic/stale.c).
+         * Run the services probe now. A node that shuts down first hands over its promoted resource, and the
+         * arbiter must learn where that resource now runs (qnetd/logic/stale.c).
          */
         prober_hurry(&device->prober);
     } else if (event->type == AGENT_EV_CORE_QUORUM) {
@@ -298,7 +299,8 @@ static void on_core_event(void *context, struct agent_event *event)
 }
 
 /*
- * Checks this host's state, and describes it for the arbiter, which tells the other nodes for their status.
+ * Checks this host's state, and reports it to the arbiter. The arbiter passes it on to the other nodes, which
+ * show it in their status.
  */
 static void report_host(struct device *device)
 {
@@ -365,9 +367,9 @@ static void refuse_config(struct device *device, const char *why)
 }
 
 /*
- * Warns if the algorithm needs one vote per node, and some node differs. A node can have other votes than
- * this node's configuration says: by corosync-quorumtool -v, or because its own file differs. The device
- * keeps voting, because the cluster would be no better off without it.
+ * Warns if the algorithm needs exactly one vote per node, but some node has a different number. The local
+ * configuration may not show that: the votes may have been set with corosync-quorumtool -v, or in that node's
+ * own corosync.conf. The device keeps voting, because the cluster would be no better off without it.
  */
 static void check_node_votes(void *context)
 {
@@ -524,14 +526,15 @@ static void on_tick(void *context)
 /* ---- start and stop ---- */
 
 /*
- * Requests real-time priority. The lease must be kept alive when every service starts at once, after a
- * failover. Heuristics and lookups can wait. Unlike the core, the device never moves to the root control
- * group to get real time: that would take it out of its service, which the administrator may have forbidden
- * (system.move_to_root_cgroup).
+ * Requests real-time priority, so that the lease is renewed even when all services start at once after a
+ * failover. Heuristics and lookups can wait, so child processes do not inherit the priority.
+ *
+ * Unlike the core, the device never moves to the root control group to get that priority. The move would take
+ * it out of its systemd service, which the administrator may have forbidden (system.move_to_root_cgroup).
  */
 static void be_prompt(void)
 {
-    /* Below the core's priority. */
+    /* Ask for the lowest real-time priority, which is below the core's. */
     struct real_time_params params = {.priority = sched_get_priority_min(SCHED_RR),
                                       .is_inherited = false,
                                       .consequence = "on a busy machine the arbiter's vote may be lost"};
@@ -539,7 +542,10 @@ static void be_prompt(void)
     real_time_request(&params);
 }
 
-/* The helpers are forked before there are descriptors, signal handlers and a loop for them to inherit. */
+/*
+ * Forks the voter and the heuristics worker. This comes first, so that they inherit no descriptors, signal
+ * handlers or event loop.
+ */
 static enum q_err start_helpers(struct device *device, struct q_failure *why)
 {
     const struct qdevice_settings *settings = device->settings;
@@ -646,7 +652,8 @@ static void stop(struct device *device)
 int device_run(const struct qdevice_settings *settings, const struct control_command *commands,
                size_t command_count)
 {
-    static struct device device; /* holds a decoded message: too large for the stack */
+    /* The struct is static because it holds a decoded message, which is too large for the stack. */
+    static struct device device;
     struct q_failure why;
     bool started;
 

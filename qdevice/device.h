@@ -75,10 +75,13 @@ struct device {
     bool failed;     /* exit with status 1 */
 };
 
-/* Returns the vote that votequorum has accepted, or AGENT_CAST_NOTHING while it waits for one. For status. */
+/*
+ * Returns the vote that votequorum has accepted, for the status. The result is AGENT_CAST_NOTHING while
+ * votequorum is waiting for a vote.
+ */
 enum agent_cast device_carried_out(const struct device *device, const struct agent_status *status);
 
-/* Gets the agent's status, except that `why` says "Yes" only if votequorum counts the vote. */
+/* Gets the agent's status. If votequorum does not count the agent's YES, `why` is corrected to say so. */
 void device_get_status(const struct device *device, struct agent_status *status);
 
 /* Passes an administrator's confirm-off to the agent. Returns why it was refused, or NULL. */

@@ -13,8 +13,8 @@ static void keep_only(int fd)
 {
     for (int i = 0; i < fd; i++)
         close(i);
-    closefrom(fd + 1); /* unlike close_range, it also works where the kernel lacks that call */
-    /* Libraries expect descriptors 0, 1 and 2 to be open. */
+    closefrom(fd + 1); /* unlike close_range(), this also works on old kernels */
+    /* Open /dev/null as descriptors 0, 1 and 2, because libraries expect those to be open. */
     for (int i = 0; i < 3; i++)
         if (i != fd)
             (void)!open("/dev/null", O_RDWR);

@@ -8,14 +8,18 @@
 #include <sys/types.h>
 
 /*
- * Starts a helper process like fork(2). In both processes *fd becomes their end of a SOCK_SEQPACKET pair with
- * these flags, or -1 on failure. The child keeps no other descriptor, not even the terminal or pipe that the
- * daemon's caller may be waiting on. With a `name` it gets that name and its own session, and ignores the
- * signals that stop a service: it decides itself when to exit.
+ * Forks a helper process, and returns what fork(2) returns.
+ *
+ * The two processes are connected by a SOCK_SEQPACKET pair with these flags. In each process, *fd is set to
+ * its own end, or to -1 on failure. The child closes all other descriptors, including any terminal or pipe on
+ * which the daemon's caller may be waiting.
+ *
+ * If `name` is not NULL, the child gets that name and its own session. It also ignores the signals that stop
+ * a service, so that it can decide for itself when to exit.
  */
 pid_t helper_fork(const char *name, int socket_flags, int *fd);
 
-/* Reaps the child; false if it is still running after that time. */
+/* Waits up to timeout_ms for the child to exit, and reaps it. Returns false if it is still running. */
 bool helper_reap(pid_t pid, uint32_t timeout_ms);
 
 #endif

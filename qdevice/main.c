@@ -28,8 +28,8 @@ static void on_status(void *context, const struct control_request *request, stru
 }
 
 /*
- * Answers the request "confirm-off-result". The arbiter and the disk answer later, so the caller repeats this
- * request while the answer is "pending".
+ * Answers the request "confirm-off-result". A confirmation may have to wait for the arbiter and the disk, so
+ * the caller repeats this request while the answer is "pending".
  */
 static void on_confirm_off_result(void *context, const struct control_request *request,
                                   struct control_reply *reply)

@@ -70,9 +70,9 @@ static bool pause_for(int fd, uint32_t pause_ms, const struct services_report *r
 }
 
 /*
- * Runs the probe in a loop. Changes come in series, such as demote, stop and promote, and the probe is at its
- * most expensive in between. So the pause is short after a change, and then doubles until it has its usual
- * length.
+ * Runs the probe in a loop. One change is usually followed by others, such as demote, stop and promote. The
+ * probe is slowest at such times, which would lengthen the pause just when it should be short. So the pause
+ * is shortened after a change, and then doubles until it has its usual length.
  */
 static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
 {
@@ -96,7 +96,10 @@ static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
         result.is_promoted = runs_promoted(&report, node_id);
         memcpy(result.problem, report.problem, sizeof(result.problem));
         (void)!write(fd, &result, sizeof(result));
-        /* If a request has arrived meanwhile, the answer may be from a time without quorum. */
+        /*
+         * Do not log the answer if a request has arrived meanwhile: the node may have lost quorum during the
+         * probe.
+         */
         if (!has_request(fd, 0))
             services_record(EVENT_LOG_DEVICE, &report, quorate);
     } while (pause_for(fd, result.pause_ms, &report, &quorate));

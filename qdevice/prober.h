@@ -25,7 +25,7 @@ struct prober {
 
 /*
  * Starts the helper. `on_event` is called from the loop, never from within this call. A failure is logged,
- * and only leaves the node's weight unknown.
+ * and its only effect is that the node's weight stays unknown.
  */
 void prober_start(struct prober *prober, qb_loop_t *loop, uint32_t node_id,
                   void (*on_event)(void *context, struct agent_event *event), void *context);

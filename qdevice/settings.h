@@ -34,7 +34,10 @@ struct qdevice_settings {
     bool net_accept_expired_cert; /* accept an arbiter's expired certificate, as upstream's device does */
 };
 
-/* Sets the defaults, then applies the command line. Errors and lifetime: see options_parse. */
+/*
+ * Sets the defaults, then applies the command line. See options_parse() for errors, and for how long the
+ * strings stay valid.
+ */
 enum q_err qdevice_settings_parse(struct qdevice_settings *settings, int argc, char **argv,
                                   struct q_failure *why);
 

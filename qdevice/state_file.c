@@ -40,7 +40,10 @@ static size_t encode(const struct agent_stored *stored, char text[FILE_SIZE_MAX]
                                    hash_bytes_32(text, size));
 }
 
-/* Accepts only what encode() writes, byte for byte. *stored must be zero. */
+/*
+ * Decodes the state file into *stored, which must be zeroed. It accepts only the exact bytes that encode()
+ * would write.
+ */
 static bool decode(const struct q_buf *bytes, struct agent_stored *stored)
 {
     char text[FILE_SIZE_MAX + 1], again[FILE_SIZE_MAX], *next;

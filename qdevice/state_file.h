@@ -19,11 +19,11 @@ struct state_file {
     void *context;
 };
 
-/* Prepares to keep the state in `directory`, but does not touch the disk. Q_ERR_NO_MEMORY. */
+/* Prepares to keep the state in `directory`, but does not touch the disk. May fail with Q_ERR_NO_MEMORY. */
 enum q_err state_file_open(struct state_file *file, qb_loop_t *loop, const char *directory,
                            void (*on_event)(void *context, struct agent_event *event), void *context);
 
-/* Reads the file into an AGENT_EV_RESTORED, and logs what is wrong with it. Blocks. */
+/* Reads the file into an AGENT_EV_RESTORED event, and logs any problem. This blocks on the disk. */
 void state_file_read(const struct state_file *file, struct agent_event *event);
 
 /* Starts AGENT_ACT_STORE. The event loop delivers AGENT_EV_STORED later. False if out of memory. */

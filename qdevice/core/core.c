@@ -85,8 +85,8 @@ static const char *const prefixes_tracked[] = {
 #define REREAD_MS 200
 
 /*
- * Returns the first active setting that keeps votequorum from accepting a device: "two_node", ...; NULL:
- * there is none. Works without being attached.
+ * Returns the name of the first enabled setting that keeps votequorum from accepting a device, such as
+ * "two_node". Returns NULL if there is none. This also works while the device is not attached.
  */
 static const char *core_cmap_conflict(void)
 {
@@ -112,8 +112,8 @@ static const char *core_cmap_conflict(void)
 }
 
 /*
- * Maps the failure to read a key. Returns Q_OK if the key was deleted meanwhile, since the notification is
- * then under way. An existing key must not be mistaken for a deleted one.
+ * Converts the error from reading a key. If the key has just been deleted, the result is Q_OK, since a
+ * notification will follow. Any other error gives Q_ERR_AGAIN, so that the key is not taken for deleted.
  */
 static enum q_err not_read(cs_error_t result)
 {
@@ -219,9 +219,9 @@ static void read_again_later(struct core *core)
 #define CORE_HANG_MARGIN_MS 5000
 
 /*
- * Raises the limit of systemd's watchdog. A call to the core blocks while the core hangs, so our watchdog
- * must outlast the core's. Otherwise systemd would restart the device, and with it the core that it requires,
- * which has to stay down.
+ * Raises the timeout of systemd's watchdog above the core's own limit for a hang. While the core hangs, our
+ * calls to it block. If our watchdog fired first, systemd would restart the device. That would also start the
+ * core, which must stay down after a hang.
  */
 static void adapt_watchdog(struct core *core)
 {
@@ -337,10 +337,15 @@ static void core_cmap_detach(struct core *core)
 
 /* ---- votequorum: registration and notifications ---- */
 
-/* How long to wait for the core's exit after its sockets have closed. On a busy machine, that took 240 ms. */
+/*
+ * How long to wait for the core to exit after its sockets have closed. We measured 240 ms on a busy machine.
+ */
 #define PROCESS_END_MS 500
 
-/* In the worst case, an old message undoes the first attempt, and the second finds a nameless device. */
+/*
+ * Registering can take three attempts. A late message from an earlier device can undo the first, and the
+ * second may find a registration without a name.
+ */
 #define REGISTER_ATTEMPTS 3
 #define REQUEST_UNREGISTER 6
 #define REQUEST_BUFFER_SIZE 8192
@@ -459,7 +464,8 @@ static void unregister_nameless_device(void)
 }
 
 /*
- * Registers the device. Q_ERR_AGAIN: an earlier device's registration has interfered, so try again at once.
+ * Registers the device. Returns Q_ERR_AGAIN if an earlier device's registration has interfered. The caller
+ * should then try again at once.
  */
 static enum q_err register_once(struct core *core, struct q_failure *why)
 {
@@ -501,8 +507,8 @@ static enum q_err register_device(struct core *core, struct q_failure *why)
 }
 
 /*
- * Returns whether the core's process has exited, and the vote with it, after votequorum has closed the
- * connection. Returns false if that cannot be told, as when the core is in another PID namespace.
+ * Returns whether the core's process has exited, in which case the vote is gone too. Call it after votequorum
+ * has closed the connection. Returns false if we cannot tell, as when the core is in another PID namespace.
  */
 static bool core_votequorum_has_ended(const struct core *core)
 {
@@ -512,8 +518,8 @@ static bool core_votequorum_has_ended(const struct core *core)
 }
 
 /*
- * Connects to votequorum, and registers the device. Q_ERR_ACCESS: the core is there, but refuses a device;
- * `why` tells an administrator what to change. Q_ERR_IO: not there yet.
+ * Connects to votequorum, and registers the device. Returns Q_ERR_ACCESS if the core refuses a device, and
+ * `why` then tells the administrator what to change. Returns Q_ERR_IO if the core is not running yet.
  */
 static enum q_err core_votequorum_attach(struct core *core, struct q_failure *why)
 {
@@ -595,7 +601,10 @@ static enum q_err attach(struct core *core, struct q_failure *why)
 static void on_not_attached(struct core *core, enum q_err err, const struct q_failure *why)
 {
     loop_timer_set_in_ms(&core->retry_timer, RETRY_MS);
-    /* Other units start after ours. We may wait for corosync for ever, but the boot must not. */
+    /*
+     * After a few attempts, tell systemd that we are ready anyway. The device may wait for corosync for ever,
+     * but the units that start after ours must not.
+     */
     if (++core->failed_attempts == ATTEMPTS_UNTIL_READY)
         systemd_ready();
     if (err != Q_ERR_ACCESS)
@@ -628,8 +637,8 @@ static void try_to_attach(void *data)
     condition_clear(CONDITION_NOT_REGISTERED);
     core->keys_changed = true;
     /*
-     * Without a configuration the agent would miss votequorum's report of the ring. Detach, so that the next
-     * attach brings that report again.
+     * If the configuration cannot be read, detach and start over. An agent without a configuration would miss
+     * votequorum's report of the ring, and only a new attach repeats that report.
      */
     if (!core_cmap_deliver(core))
         core_lose(core, "cmap cannot be read");

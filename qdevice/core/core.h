@@ -34,15 +34,18 @@ struct core_params {
     void (*on_keys)(void *context, const struct keys *keys);
     /* Receives AGENT_EV_CORE_NODELIST, _QUORUM and _LOST. The quorum list omits node 0, the device itself. */
     void (*on_event)(void *context, struct agent_event *event);
-    /* Called when the expected votes have changed, which may mean that a node's votes have. */
+    /* Called when the expected votes have changed. The votes of a node may then have changed too. */
     void (*on_votes)(void *context);
     void *context;
 };
 
-/* Tries to attach at once; later attempts and all handlers come from the loop. Fails with errno. */
+/*
+ * Creates the connection, and tries to attach at once, so handlers may run before this returns. The event
+ * loop makes any later attempts. On failure, errno is set.
+ */
 enum q_err core_new(const struct core_params *config, struct core **out);
 
-/* Unregisters the device if attached, and disconnects from the core. */
+/* Disconnects from the core, and frees the connection. With `unregister`, it first unregisters the device. */
 void core_free(struct core *core, bool unregister);
 
 /*

@@ -116,7 +116,10 @@ static _Noreturn void run_helper(int fd, pid_t daemon)
 {
     cpg_handle_t cpg;
 
-    /* Exit with the daemon: the other device takes our membership of the group as a sign that it runs. */
+    /*
+     * Exit when the daemon does. While we are in the group, the other device assumes that our daemon is
+     * running.
+     */
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == daemon && join(&cpg) &&
         cpg_context_set(cpg, &fd) == CS_OK)
         relay(cpg, fd);

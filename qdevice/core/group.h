@@ -3,8 +3,8 @@
  * The CPG group in which devices hold elections and report the end of leases (qdevice/logic/election.c).
  *
  * Calls to libcpg block while the core hangs, and are refused while the ring synchronises, which is when the
- * agent must cast its vote. So a helper process, qdevice-group, makes them. It joins as soon as a core runs,
- * and exits when its connection fails; a new one is started a second later.
+ * agent must cast its vote. So a helper process, qdevice-group, makes those calls. It joins the group as soon
+ * as a core runs, and exits when its connection fails. A new helper is started a second later.
  */
 #ifndef QUORATE_QDEVICE_CORE_GROUP_H
 #define QUORATE_QDEVICE_CORE_GROUP_H

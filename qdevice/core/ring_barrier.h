@@ -14,9 +14,9 @@
 #include <corosync/votequorum.h>
 
 /*
- * Returns CS_OK when it is safe to register, which is at once if the device counts as registered already.
- * Blocks while the ring is broken, as the registration itself would. CS_ERR_TRY_AGAIN: the ring has been
- * synchronising for a second. Other errors are libcpg's.
+ * Returns CS_OK as soon as it is safe to register. If the device still counts as registered, it returns at
+ * once. Like the registration itself, it blocks while the ring is broken. Returns CS_ERR_TRY_AGAIN if the
+ * ring has been synchronising for a second. Other errors come from corosync's libraries.
  */
 cs_error_t ring_barrier_wait(votequorum_handle_t votequorum);
 

@@ -89,7 +89,10 @@ static void let_worker_go(struct heuristics *h)
 
 static int32_t on_ready(int32_t fd, int32_t revents, void *data);
 
-/* Sends a message. Returns false if the socket is full, or the worker is broken and its socket will close. */
+/*
+ * Sends a message to the worker. Returns false if the socket is full. On any other error it also returns
+ * false, and kills the worker, which is then replaced.
+ */
 static bool send_message(struct heuristics *h, const struct heuristics_message *message, const void *text,
                          size_t size)
 {
@@ -145,9 +148,11 @@ static void send_commands(struct heuristics *h)
 /* ---- runs ---- */
 
 /*
- * Schedules the next periodic run. With "mode: sync", the next run may be months away, and is the one that
- * matters. So commands that a reload has brought are tried once, and failing ones until they pass. Such a
- * trial only updates the condition.
+ * Schedules the next periodic run.
+ *
+ * "mode: sync" has no periodic runs, so a broken command could go unnoticed until the next ring change, when
+ * it matters. So in that mode, new commands are tried once after a reload, and failing commands are retried
+ * until they pass. Such a trial run only updates the condition.
  */
 static void arm_regular(struct heuristics *h)
 {
@@ -213,7 +218,7 @@ static void restart_worker(void *data)
 /*
  * Kills and reaps the processes that the daemon has inherited from a dead worker. The daemon then inherits
  * their children, so this repeats until none is left. A command that waits for a dead disk may never end, so
- * nothing waits for it.
+ * this function never blocks.
  */
 static void kill_orphans(void *data)
 {
@@ -279,7 +284,10 @@ static void on_failure(struct heuristics *h, int priority, const char *text)
     size_t length = strcspn(text, "\n");
     uint64_t failure = hash_bytes(HASH_START, text, length);
 
-    /* A reload has turned heuristics off during the run, so no later pass would end the condition. */
+    /*
+     * Ignore the failure if a reload has turned heuristics off during the run. No later run would clear the
+     * condition.
+     */
     if (h->mode == HEURISTICS_OFF || h->commands.size == 0)
         return;
     if (text[length] != '\0')

@@ -25,20 +25,23 @@ struct heuristics;
 struct heuristics_handlers {
     /* Receives a run's result. `sequence` is the one given to heuristics_run(), or 0 for a periodic run. */
     void (*on_result)(void *context, enum agent_run run, uint64_t sequence, enum wire_heuristics result);
-    /* Whether a child of the daemon belongs to someone else. The daemon inherits what a dead worker leaves
-     * behind, and kills it. NULL: all children belong to heuristics. */
+    /*
+     * Returns whether a child of the daemon is unrelated to heuristics. After a worker has died, the daemon
+     * inherits its commands, and kills every child for which this returns false. May be NULL if there are no
+     * unrelated children.
+     */
     bool (*is_other_child)(void *context, pid_t pid);
 };
 
 /*
  * Forks the worker, and makes the daemon the reaper of its orphans. Call before opening descriptors, starting
- * threads or using TLS. `use_path`: look programs up in PATH.
+ * threads or using TLS. With use_path, programs are looked up in PATH.
  */
 enum q_err heuristics_new(bool use_path, uint32_t processes_max, struct heuristics **out);
-/* Registers with the loop; handlers are called from it. Q_ERR_IO with errno. */
+/* Registers with the event loop, which then calls the handlers. Fails with Q_ERR_IO, and sets errno. */
 enum q_err heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
                              const struct heuristics_handlers *handlers, void *context);
-/* Copies new commands, mode and times. A run under way starts again at once, with the new list. */
+/* Copies the new commands, mode and times. If the commands have changed, a run that is under way restarts. */
 enum q_err heuristics_configure(struct heuristics *heuristics, const struct heuristics_config *config);
 /* Starts a run, and abandons any earlier one. A timeout_ms of 0 selects the configured timeout. */
 void heuristics_run(struct heuristics *heuristics, enum agent_run run, uint64_t sequence,

@@ -14,7 +14,7 @@
 enum heuristics_message_kind {
     HEURISTICS_CLEAR,  /* to the worker: forget the commands */
     HEURISTICS_ADD,    /* to the worker: text is NAME, a zero byte, COMMAND */
-    HEURISTICS_RUN,    /* to the worker: run them all; a former run is void */
+    HEURISTICS_RUN,    /* to the worker: run all commands, and abandon any earlier run */
     HEURISTICS_RESULT, /* to the daemon: a run has ended, with the result in `passed` */
     HEURISTICS_LOG     /* to the daemon: text, with the priority in `number` */
 };

@@ -30,7 +30,9 @@
 #define OUTPUT_SIZE 512    /* how much of the end of a command's output is kept */
 #define KILL_AFTER_MS 1000 /* the time between SIGTERM and SIGKILL */
 #define SWEEP_MS 100       /* how often to look for processes that have outlived their run */
-/* Reads of one command's output at a time: endless output must not hold up the other commands. */
+/*
+ * The limit on consecutive reads from one command, so that endless output cannot hold up the other commands.
+ */
 #define READS_MAX 16
 #define END_SWEEPS_MAX 50
 #define END_SWEEP_MS 10
@@ -480,7 +482,7 @@ static void kill_all(struct worker *worker)
             kill(-worker->commands[i].pid, SIGKILL);
         worker->commands[i].pid = 0;
     }
-    /* Killed processes leave orphans, which end up here in turn. */
+    /* Sweep repeatedly, because the worker inherits the children of each process that it kills. */
     for (int i = 0; i < END_SWEEPS_MAX; i++) {
         sweep(worker);
         while (waitpid(-1, NULL, WNOHANG) > 0)

@@ -171,7 +171,7 @@ static void shake_hands(struct arbiter_link *link)
     link->was_closed_cleanly = false;
     tell_simply(link, AGENT_EV_SECURED);
     if (link->state == ARBITER_LINK_OPEN)
-        /* Data that arrived with the end of the handshake does not make the socket readable. */
+        /* Read at once: poll would not report data that arrived with the end of the handshake. */
         read_messages(link);
 }
 

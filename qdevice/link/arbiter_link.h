@@ -42,7 +42,9 @@ struct arbiter_link {
     bool has_input;                      /* input is buffered that poll would not report */
     bool was_closed_cleanly;             /* the arbiter ended the latest TLS connection with close_notify */
     char peer[64];
-    /* The start of validity of the arbiter's certificate about which a clock warning was last logged. */
+    /*
+     * The not_before time of the last arbiter certificate that caused a clock warning. It prevents repeats.
+     */
     time_t warned_not_before;
     struct wire_message message; /* scratch space for the received message */
 };

@@ -15,7 +15,10 @@
 /* Returns whether this node has any certificates, usable or not. */
 bool credentials_exist(const struct qdevice_settings *settings);
 
-/* Reads the files and resets their watch. NULL on failure: `why` says what is wrong and what to do. */
+/*
+ * Loads the certificates, and resets the watch on their files. On failure it returns NULL, and `why` says
+ * what is wrong and what to do.
+ */
 struct tls_credentials *credentials_open(const struct qdevice_settings *settings,
                                          struct tls_file_watch *files, struct q_failure *why);
 

@@ -75,7 +75,7 @@ void resolver_cancel(struct resolver *resolver)
 static int32_t on_readable(int32_t fd, int32_t revents, void *data)
 {
     struct resolver *resolver = data;
-    static struct resolver_answer answer; /* static because of its size */
+    static struct resolver_answer answer; /* static, because it is large */
     ssize_t size = read(fd, &answer, sizeof(answer));
 
     (void)revents;

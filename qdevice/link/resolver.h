@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Name lookup that never blocks the daemon: a child process asks the resolver and sends the addresses back
- * through a socket. An IP address needs no lookup and no process. One lookup at a time; a new one, or
- * resolver_cancel, ends the previous one. (docs/spec/defects.md, device 9.)
+ * Looks up names without blocking the daemon. A child process calls the resolver, and sends the addresses
+ * back through a socket. An IP address needs no child process. There is one lookup at a time, so a new lookup
+ * cancels the previous one (docs/spec/defects.md, device 9).
  */
 #ifndef QUORATE_QDEVICE_LINK_RESOLVER_H
 #define QUORATE_QDEVICE_LINK_RESOLVER_H
@@ -39,7 +39,10 @@ struct resolver {
 void resolver_init(struct resolver *resolver, qb_loop_t *loop,
                    void (*on_answer)(void *context, const struct resolver_answer *answer), void *context);
 
-/* Starts a lookup for ip_version 4, 6 or 0 (both); the loop brings the answer. Q_ERR_IO, with errno. */
+/*
+ * Starts a lookup. ip_version is 4, 6, or 0 for both. The event loop calls on_answer later. On failure it
+ * returns Q_ERR_IO, with errno set.
+ */
 enum q_err resolver_ask(struct resolver *resolver, const char *host, uint16_t port, int ip_version);
 void resolver_cancel(struct resolver *resolver);
 

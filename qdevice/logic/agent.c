@@ -148,9 +148,9 @@ static void on_config(struct agent *a, const struct agent_config *config)
 }
 
 /*
- * Reconnects to state a new lease if that has changed. The lease follows the token timeout, which changes
- * when nodes are added or removed. Reconnecting can cost the vote for a moment, so that waits until the
- * cluster is whole and does not depend on the vote.
+ * Reconnects if the length of the lease has changed, because only INIT can tell the arbiter. The lease
+ * follows the token timeout, which changes when nodes are added or removed. Reconnecting can cost the vote
+ * for a moment, so that waits until the cluster is whole and does not depend on the vote.
  */
 static void follow_token(struct agent *a)
 {
@@ -201,9 +201,9 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
     a->quorate = event->u.quorum.quorate;
     a->in_sync = false;
     /*
-     * Upstream's votequorum may have restored an earlier state of the device from a message that was
-     * delivered late (docs/spec/observed.md). That can bring a withdrawn vote back, or remove the present
-     * one.
+     * Poll again if the quorum contradicts our vote. Upstream's votequorum may have restored an earlier state
+     * of the device from a message that was delivered late (docs/spec/observed.md). That can bring a
+     * withdrawn vote back, or remove the present vote.
      */
     if ((a->quorate && a->cast == AGENT_CAST_NO) || (!a->quorate && a->cast == AGENT_CAST_YES))
         a->cast_again = true;
@@ -213,11 +213,12 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
 /*
  * Handles the loss of the core. The next nodelist notification starts afresh.
  *
- * If the core's process has exited (`ended`), the vote is gone, and a clean shutdown of the connection spares
- * the other nodes the rest of the lease. Otherwise the ordinary lease has to run out. But the other nodes
- * must not wait for an extended lease too, so the arbiter is told that this one has ended. That happens at
- * once if possible, since the device may be about to exit, and again on a new connection, until the arbiter
- * has answered.
+ * If the core's process has exited (`ended`), the vote is gone. The connection is then shut down cleanly, so
+ * that the other nodes need not wait for the lease.
+ *
+ * Otherwise the ordinary lease has to run out. But the other nodes should not wait for an extended lease too,
+ * so the agent reports that the extended lease has ended. It does so at once if it can, since the device may
+ * be about to exit. It then reconnects and repeats the report, until the arbiter has answered.
  */
 static void on_core_lost(struct agent *a, bool ended)
 {
@@ -228,7 +229,7 @@ static void on_core_lost(struct agent *a, bool ended)
     if (must_report)
         conversation_state(a);
     a->quorate = false;
-    /* After a NACK an arbiter of ours waits until the node no longer says that it is quorate. */
+    /* Report the loss of quorum, because our arbiter waits for that report after a NACK. */
     if (ended && was_quorate)
         conversation_quorum_list(a);
     if (a->has_ring)

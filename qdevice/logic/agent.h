@@ -6,12 +6,11 @@
  * reads a clock.
  *
  * The vote is a lease. AGENT_ACT_CAST tells the *voter*, a small process of its own that alone polls
- * votequorum, what to cast, for which ring, and until when at most; the voter casts NO, for whichever ring
- * there is, when that time has passed or the agent has died. The time only moves on when the arbiter has
- * answered something: it is `lease_ms` after the moment at which the newest answered request was *sent*, so
- * the arbiter, which heard it later, can count on it.
- *
- * A NACK is confirmed to the arbiter only when votequorum has taken a NO for the ring it is on.
+ * votequorum, what to cast, for which ring, and until when at most. When that time has passed, or the agent
+ * has died, the voter casts NO for the newest ring. Only an answer from the arbiter renews the lease. The
+ * lease ends `lease_ms` after the newest answered request was *sent*. The arbiter received that request
+ * later, so its own countdown never ends first. A NACK is confirmed to the arbiter only when votequorum has
+ * accepted a NO for its present ring.
  *
  * States of the link to the arbiter:
  *
@@ -77,7 +76,8 @@ struct agent_config {
     uint32_t node_id;
     char node_name[WIRE_NODE_NAME_SIZE_MAX + 1]; /* shown in the arbiter's status; may be empty */
     /*
-     * A random number that identifies this process, so that the arbiter can tell a reconnection from a copy.
+     * A random number that identifies this process. With it, the arbiter can tell a device that reconnects
+     * from a second machine with the same node ID.
      */
     uint64_t instance;
     enum wire_algorithm algorithm;
@@ -110,9 +110,14 @@ struct agent_stored {
     uint64_t promise;
     /* The node to which the vote is promised, or 0 if that is unknown. */
     uint32_t promised_to;
-    /* The number of this node's newest extended lease, so that its end can be reported after a restart. */
+    /*
+     * The number of this node's newest extended lease. It is stored so that a restarted device can report
+     * that the lease has ended.
+     */
     uint64_t lease_number;
-    /* The numbers of the extended leases, of any node, that this node has most recently seen end. */
+    /*
+     * The numbers of the latest extended leases that this node knows to have ended, its own or other nodes'.
+     */
     struct wire_numbers ended;
 };
 
@@ -135,7 +140,7 @@ enum agent_event_type {
     AGENT_EV_STORED,        /* outcome of AGENT_ACT_STORE */
     AGENT_EV_CORE_NODELIST, /* votequorum reports a new ring and its members */
     AGENT_EV_CORE_QUORUM,   /* votequorum reports the quorum, and the states of all nodes */
-    AGENT_EV_CORE_LOST,     /* the connection to the core is lost: there is nothing to cast a vote for */
+    AGENT_EV_CORE_LOST,     /* the connection to the core is lost, so no vote can be cast */
     AGENT_EV_CORE_HUNG,     /* the core has stopped answering, or answers again */
     AGENT_EV_RESOLVED,      /* outcome of AGENT_ACT_RESOLVE */
     AGENT_EV_CONNECTED,     /* TCP is up */
@@ -161,7 +166,10 @@ struct agent_event {
     enum agent_event_type type;
     uint64_t now_ms; /* monotonic */
     uint32_t random; /* any value; jitter is drawn from it */
-    /* For RESOLVED to DISCONNECTED: the `conn` of the action. Events of older connections are ignored. */
+    /*
+     * For the events from RESOLVED to DISCONNECTED, this repeats the `conn` of the action that caused them.
+     * The agent ignores events of older connections.
+     */
     uint64_t conn;
     union {
         const struct agent_config *config;
@@ -305,15 +313,18 @@ void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_o
 uint64_t agent_deadline_ms(const struct agent *agent);
 
 /*
- * Returns why AGENT_EV_CONFIRM_OFF would be ignored, as a sentence. If it returns NULL, send the event, and
- * read the result from agent_status.off_outcome.
+ * Checks a request before it is sent as AGENT_EV_CONFIRM_OFF. Returns a sentence that says why it would be
+ * ignored, or NULL if it is acceptable. After the event, the result is in agent_status.off_outcome.
  */
 const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request);
 
 /* Returns whether an administrator has forced the vote without the arbiter. */
 bool agent_is_forced(const struct agent *agent);
 
-/* Returns the node whose device the shell must check once a second for AGENT_EV_PEER_VOTES, or 0. */
+/*
+ * Returns the ID of a node to watch, or 0. Once a second, the shell must ask votequorum whether that node's
+ * device casts a vote, and if so send AGENT_EV_PEER_VOTES.
+ */
 uint32_t agent_watched_node(const struct agent *agent);
 
 /* ---- for status: valid until the next step ---- */

@@ -8,7 +8,7 @@
 
 #include "qdevice/logic/agent.h"
 
-/* The most echoes in flight. Fewer than this are sent during one lease. */
+/* The limit on unanswered echoes. It is higher than the number of echoes that are sent during one lease. */
 #define ECHOES_MAX 32
 /* The size of a connection problem's text, with room left for the sentence that quotes it. */
 #define PROBLEM_SIZE (AGENT_TEXT_SIZE - 96)
@@ -42,7 +42,7 @@ struct election {
     uint64_t proposal; /* the number with which this node proposes itself, or 0 */
     uint64_t proposal_count;
     uint64_t reached_ms; /* when the arbiter was last connected, or when the device started */
-    /* A new ring has ended this node's extended lease, and the arbiter has served neither node since. */
+    /* A new ring has ended this node's extended lease, and neither node has had an ACK for its ring since. */
     bool was_holder;
     bool has_logged_message;
     bool has_logged_failure;
@@ -97,12 +97,15 @@ struct agent {
     size_t resolved_host;    /* the host of the last successful lookup; AGENT_HOSTS_MAX if unknown */
     bool remembering;        /* this attempt uses the result of an earlier lookup */
     /*
-     * Give the next lookup its full timeout even though old addresses are known, unless a lease is running.
+     * The next lookup gets its full timeout, although older addresses are known. This is ignored while the
+     * node is voting on the lease from a lost connection.
      */
     bool waits_for_lookup;
     char problem[PROBLEM_SIZE]; /* why no arbiter can be reached, or "" */
     bool refused;               /* `problem` is that the arbiter refuses this node */
-    /* While `remembering`: the length of the first part of `problem`, which describes the failed lookup. */
+    /*
+     * If `remembering` is set, `problem` begins with why the lookup failed. This is the length of that part.
+     */
     size_t lookup_problem_size;
     enum obstacle obstacle; /* the kind of problem */
     bool is_failing;        /* there has been a problem since the last working session */
@@ -147,7 +150,10 @@ struct agent {
     uint64_t verdict_group;
     /* When the lease from an earlier session ends. The vote can outlast a lost connection until then. */
     uint64_t ride_until_ms;
-    /* Once the arbiter has announced a new decision, the lease is frozen at this time. Else AGENT_NEVER. */
+    /*
+     * When the arbiter announces a new decision, the lease is no longer renewed, and ends at this time.
+     * Otherwise this is AGENT_NEVER.
+     */
     uint64_t undecided_until_ms;
     /* When to stop waiting for a verdict on the present ring, and cast NO. */
     uint64_t verdict_deadline_ms;
@@ -174,7 +180,8 @@ struct agent {
     bool elected;
     struct election election;
     /*
-     * By this time, the node that has left our ring must have noticed that too. 0 if there is no such wait.
+     * When a node that has left our ring must have noticed the split too. An elected node does not cast YES
+     * before then. 0 if there is nothing to wait for.
      */
     uint64_t peer_notices_ms;
     /* When the voter's permission to cast YES without the arbiter was last renewed. */
@@ -275,11 +282,13 @@ void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
 bool link_has_detour(const struct agent *a);
 /* Ends the session, and at once tries the arbiter's next address, or the next host of its group. */
 void link_take_detour(struct agent *a);
-/* Ends the present connection, or attempt; no other follows before link_begin or link_return. */
+/*
+ * Closes the connection, or abandons the attempt. The agent stays away until link_begin() or link_return().
+ */
 void link_leave(struct agent *a, bool clean_shutdown);
 /* Reconnects to the same host after link_leave. */
 void link_return(struct agent *a);
-/* Reconnects, because the configured arbiters have changed, or what this node tells them about itself. */
+/* Reconnects after a change of the configuration, such as the list of hosts or a value that INIT carries. */
 void link_restart(struct agent *a, const char *why);
 
 /* ---- conversation.c: messages ---- */
@@ -330,14 +339,17 @@ void vote_on_time(struct agent *a);
 /* Handles the end of the session. Our arbiter's ACK lasts until its lease expires; upstream's ends now. */
 void vote_on_session_end(struct agent *a);
 /*
- * Gives up a vote that another arbiter has granted, before INIT is sent to a host: the two must not be used
- * at the same time. Sets init_pending if that vote has yet to be withdrawn. The vote of a group stays: see
- * vote_is_foreign.
+ * Gives up any vote from another arbiter before INIT is sent, because a node must not use two arbiters at
+ * once. Sets init_pending if the withdrawal is not complete yet. A vote from an etcd group is kept, since
+ * this host may belong to the same group; vote_is_foreign() checks that later.
  */
 void vote_on_introduction(struct agent *a);
-/* Returns whether this node may still cast the vote of a group other than `group`, which INIT_REPLY names. */
+/*
+ * Returns whether this node may still be casting a vote from another etcd group. `group` is the group of the
+ * arbiter that has just sent INIT_REPLY.
+ */
 bool vote_is_foreign(const struct agent *a, uint64_t group);
-/* Returns whether the lease of the previous session still runs, for either verdict. */
+/* Returns whether the previous session's lease is still running, whether its verdict was ACK or NACK. */
 bool vote_resumes(const struct agent *a);
 /* Returns whether this node is reconnecting to an etcd group, and a delay would not cost it quorum. */
 bool vote_can_wait(const struct agent *a);
@@ -361,7 +373,7 @@ void store_on_stored(struct agent *a, bool ok);
 /* Writes a->to_store if it differs from the disk. Called at the end of every step. */
 void store_update(struct agent *a);
 uint64_t store_deadline_ms(const struct agent *a);
-/* Returns whether a change waits for an earlier write, so that it would be lost if the device stopped now. */
+/* Returns whether a change is queued behind an earlier write. It would be lost if the device stopped now. */
 bool store_is_behind(const struct agent *a);
 /* Remembers that the extended lease with this number has ended; 0 is ignored. */
 void store_add_ended(struct agent *a, uint64_t number);
@@ -370,7 +382,7 @@ void store_add_ended(struct agent *a, uint64_t number);
 void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *request);
 /* Returns whether the list of switched-off nodes has yet to be sent to the arbiter in this session. */
 bool confirm_off_is_due(const struct agent *a);
-/* Looks for the answer to a confirmation. Called for every SET_OPTION_REPLY. */
+/* Checks whether a SET_OPTION_REPLY answers our confirm-off request, and if so applies the answer. */
 void confirm_off_on_reply(struct agent *a, const struct wire_message *message);
 void confirm_off_on_session_end(struct agent *a);
 void confirm_off_on_members(struct agent *a);
@@ -398,7 +410,10 @@ bool election_has_promised(const struct agent *a);
 uint32_t election_promised_to(const struct agent *a);
 /* Returns whether a device that is stopping should stay, so that the other node can be elected. */
 bool election_is_handing_over(const struct agent *a);
-/* Returns why no node can be elected although the setting asks for it and the ring is whole, or NULL. */
+/*
+ * Returns what prevents a pre-election. Returns NULL if nothing does, or if none is expected because it is
+ * not configured or a node is missing.
+ */
 const char *election_blocker(const struct agent *a);
 void election_explain_promise(const struct agent *a, char *text, size_t size);
 
@@ -423,7 +438,7 @@ bool without_arbiter_must_wait(const struct agent *a);
 void without_arbiter_on_hung(struct agent *a);
 /* Expires the extended lease, and renews the voter's permission. Called before the vote is worked out. */
 void without_arbiter_update(struct agent *a);
-/* Returns until when the voter may cast a YES without the arbiter if it hears nothing from the agent. */
+/* Returns when the voter's permission to cast YES without the arbiter expires, unless the agent renews it. */
 uint64_t without_arbiter_valid_until_ms(const struct agent *a);
 uint64_t without_arbiter_deadline_ms(const struct agent *a);
 /* Returns the other node of a two-node cluster; 0 in any other cluster. */

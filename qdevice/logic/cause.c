@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Why this node has or lacks the vote, for programs: "vote=CODE", then the details (common/base/cause.h).
- * vote_explain() says the same to people, and quorate/logic/words/vote.c has a sentence for each code.
+ * Explains to programs why this node has or lacks the vote. The line has "vote=CODE", followed by details
+ * (common/base/cause.h). vote_explain() gives the same explanation to people, and quorate/logic/words/vote.c
+ * has a sentence for each code.
  */
 #include "common/base/cause.h"
 #include "qdevice/logic/agent_machine.h"

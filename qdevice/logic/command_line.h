@@ -23,8 +23,8 @@ struct command_line {
 };
 
 /*
- * Splits a command into its words. Q_ERR_INVALID: no word at all, an unterminated quote or a backslash at the
- * end; Q_ERR_LIMIT; Q_ERR_NO_MEMORY.
+ * Splits a command into its words. Returns Q_ERR_INVALID if the command is empty, has an unterminated quote,
+ * or ends in a backslash. Returns Q_ERR_LIMIT if it has too many words. May also fail with Q_ERR_NO_MEMORY.
  */
 enum q_err command_line_parse(struct command_line *line, const char *text);
 void command_line_fini(struct command_line *line);

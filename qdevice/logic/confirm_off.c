@@ -5,9 +5,9 @@
  * it may know that one of them is running.
  *
  * If there is no arbiter, the administrator can also force the vote. Nothing then keeps the other nodes from
- * getting a vote of their own, so that is outside the guarantee, and ends as early as possible: with the
- * first verdict, with any change of the members, or with this process. Until then every arbiter that is
- * reached is told which nodes are off, so that its first verdict is not a refusal.
+ * getting a vote of their own, so split brain is possible. A forced vote therefore ends as early as possible:
+ * with the first verdict, with any change of the members, or with this process. Until then every arbiter that
+ * is reached is told which nodes are off, so that its first verdict is not a refusal.
  */
 #include "qdevice/logic/agent_machine.h"
 
@@ -42,7 +42,7 @@ const char *agent_check_confirm_off(const struct agent *agent, const struct agen
 
         if (node_set_has(&a->members, node_id))
             return "That node is not off: it is a member of the ring";
-        /* A node that has been removed from the list may still be waited for. */
+        /* Also accept a node that is no longer in the node list, if this node is still waiting for it. */
         if (!is_listed(a, node_id) && node_id != a->waits_for && node_id != a->to_store.promised_to &&
             !fields_has_id(a->cause, "current", node_id))
             return "The cluster has no such node";

@@ -277,8 +277,8 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
         return;
     }
     /*
-     * Start again if our claim in INIT is no longer true: another arbiter of the group may have served the
-     * cluster in the meantime (qnetd/logic/extended.c).
+     * Reconnect if INIT claimed that this node is casting the vote, and that is no longer true. Another
+     * arbiter of the group may have served the cluster in the meantime (qnetd/logic/extended.c).
      */
     if (reply->group != 0 && a->told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
         vote_claim(a) != WIRE_CLAIM_SOLE_HOLDER) {
@@ -498,7 +498,9 @@ static void on_echo_reply(struct agent *a, uint32_t seq)
     link_on_answer(a);
 }
 
-/* Handles a message with a vote. Its cause is stored under the same conditions as its reason. */
+/*
+ * Handles a message with a vote. Like the reason, the cause is stored only if it is about the present ring.
+ */
 static void on_vote(struct agent *a, const struct wire_message *message)
 {
     if (message->u.vote.reason.size > 0 && wire_ring_id_equal(message->u.vote.ring_id, a->ring)) {
@@ -588,8 +590,9 @@ void conversation_on_unreadable(struct agent *a)
  * Returns when to leave a silent arbiter for another address, or for another arbiter of its group. That is
  * after half of the lease, which leaves the other half for reconnecting.
  *
- * Two echoes must be unanswered, because a device that has itself stalled sees its timer before the reply in
- * its socket. Upstream's arbiter is never left early: it would refuse the new connection as a duplicate.
+ * At least two echoes must be unanswered. If the device itself has stalled, its timer fires while the reply
+ * to the last echo is still in its socket. Upstream's arbiter is never left early: it would refuse the new
+ * connection as a duplicate.
  */
 static uint64_t detour_ms(const struct agent *a)
 {

@@ -178,8 +178,8 @@ static void read_stale_node(struct device_reading *r)
 }
 
 /*
- * Warns of a difference from upstream's device, which under 2nodelms, or lms with wait_for_all, keeps its
- * vote indefinitely without the arbiter. Ours does not, because that is unsafe.
+ * Warns of a difference from upstream's device. Under 2nodelms, or under lms with wait_for_all, that device
+ * keeps its vote indefinitely without the arbiter. Ours does not, because that is unsafe.
  */
 static void check_outlives_arbiter(struct device_reading *r)
 {
@@ -266,9 +266,10 @@ static void read_port(struct device_reading *r)
 }
 
 /*
- * ffsplit counts nodes, and votequorum counts votes. If the two differ, the arbiter may vote for a partition
- * that is not quorate even with that vote, and so stop the whole cluster. quorum.votes does not matter:
- * corosync ignores it when there is a node list.
+ * Checks the votes of the device and the nodes. Under ffsplit each must have exactly one, because ffsplit
+ * counts nodes while votequorum counts votes. If the two differ, the arbiter may vote for a partition that is
+ * not quorate even with that vote, and so stop the whole cluster. quorum.votes does not matter: corosync
+ * ignores it when there is a node list.
  */
 static void check_votes(struct device_reading *r)
 {
@@ -293,7 +294,7 @@ static void check_votes(struct device_reading *r)
              node.node_id, node.name != NULL ? node.name : "no name", (unsigned long long)node.votes,
              algorithm);
     r->config->unequal_node = node.node_id;
-    /* A running device has to follow the node list that corosync has accepted. */
+    /* On a reload, only warn: a running device has to follow the node list that corosync has accepted. */
     if (r->limits->is_running)
         warn(r, "%s", text);
     else
@@ -446,9 +447,9 @@ static void read_execs(struct device_reading *r)
 }
 
 /*
- * Derives the default times of the heuristics. Defaults need not lie within the ranges of explicit values
- * (spec section 5.3). But with a timeout of 0, runs would follow one another without a pause, and each would
- * fail before it began.
+ * Derives the default times of the heuristics. Defaults need not lie within the ranges for explicit values
+ * (spec section 5.3), but they must not be 0. Otherwise runs would follow one another without a pause, and
+ * each would time out at once.
  */
 static void derive_heuristics_times(struct device_reading *r)
 {

@@ -47,7 +47,10 @@ struct device_config {
     struct wire_node_info *node_list;
     char warning[DEVICE_CONFIG_ERR_SIZE]; /* empty if there is nothing to warn about */
     char mistake[DEVICE_CONFIG_ERR_SIZE]; /* describes a setting that has no effect, or is empty */
-    /* A node whose quorum_votes would keep the device from starting again, or 0. */
+    /*
+     * The ID of a node whose quorum_votes is not 1 although the algorithm requires that, or 0. A reload
+     * accepts such a node, but the next start of the device will fail.
+     */
     uint32_t unequal_node;
 };
 
@@ -59,9 +62,7 @@ struct device_limits {
     uint32_t heuristics_interval_ms_min, heuristics_interval_ms_max;
     uint32_t heuristics_execs_max;
     bool test_algorithm_enabled;
-    /*
-     * This is a reload, so an earlier configuration is in force. Unlike the rest, it does not come from -S.
-     */
+    /* True for a reload, when an earlier configuration is in force. This field does not come from -S. */
     bool is_running;
 };
 
@@ -79,8 +80,8 @@ extern const struct device_algorithm device_algorithm_table[WIRE_ALGORITHM_COUNT
 void device_limits_default(struct device_limits *limits);
 
 /*
- * Reads and validates the device's configuration. After Q_OK, call device_config_fini. Q_ERR_INVALID, with a
- * sentence in `why`; Q_ERR_NO_MEMORY.
+ * Reads and validates the device's configuration. After Q_OK, call device_config_fini(). After Q_ERR_INVALID,
+ * `why` explains the problem. May also fail with Q_ERR_NO_MEMORY.
  */
 enum q_err device_config_parse(const struct keys *keys, const struct device_limits *limits,
                                struct device_config *config, struct q_failure *why);

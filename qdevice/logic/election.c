@@ -5,8 +5,9 @@
  *
  * One node proposes itself with a random number. The other node promises, on disk, to cast NO whatever an
  * arbiter says. When the proposer hears that its number is stored, it is elected, and casts YES without the
- * arbiter. That right exists only in memory. A promise ends when the proposer releases it, which it does for
- * every number that it does not propose: it has withdrawn that proposal, or has restarted since.
+ * arbiter. That right exists only in memory. A promise ends when the proposer releases it. The proposer
+ * releases any number other than that of its present proposal, because such a number was withdrawn, or is
+ * from before a restart.
  *
  * The devices talk through the CPG group "quorate-device". There is one message, which holds the sender's
  * whole state and is sent whenever that changes, so only the newest one matters. Numbers are big-endian.
@@ -161,8 +162,9 @@ static const char *why_withdraw(const struct agent *a)
 }
 
 /*
- * An elected node watches a partner that is in the ring, but sends no election messages. Usually that node is
- * just shutting down. But if it casts a vote, it now runs upstream's device, which ignores the promise.
+ * An elected node watches its partner if the partner is in the ring but sends no election messages. Usually
+ * the partner is just shutting down. But if it casts a vote, it must now be running upstream's device, which
+ * ignores the promise.
  */
 uint32_t agent_watched_node(const struct agent *agent)
 {
@@ -289,8 +291,8 @@ bool election_is_promised_to(const struct agent *a, const struct wire_numbers *n
 }
 
 /*
- * Ends the promise to a node that is confirmed off, but elects nobody. The other node has promised nothing,
- * so when it starts again, an arbiter that only it can reach would give it the vote.
+ * Ends the promise to a node that is confirmed off. This node does not become elected, because the other node
+ * has promised nothing. When that node starts again, it could reach the arbiter alone and get the vote.
  */
 void election_on_confirm_off(struct agent *a)
 {

@@ -29,7 +29,7 @@ static void remember_problem(struct agent *a, const char *text)
 }
 
 /*
- * Returns whether the session has lasted one echo interval, which shows that the arbiter did not reject it.
+ * Returns whether the session works. It does once it has lasted for one echo interval without being rejected.
  */
 static bool works(const struct agent *a)
 {
@@ -91,9 +91,9 @@ static void resolve(struct agent *a)
 }
 
 /*
- * Connects to the present address. Short attempts find a returning arbiter sooner, which matters during an
- * ordinary lease. A node that can vote without the arbiter has time, and must get through even if each round
- * trip takes seconds.
+ * Connects to the present address. The timeout is normally short, so that a returning arbiter is found before
+ * the ordinary lease ends. A node that can vote without the arbiter is in no such hurry. Once all hosts have
+ * failed, it uses long timeouts, so that it gets through even if each round trip takes seconds.
  */
 static void connect_next(struct agent *a)
 {
@@ -116,10 +116,7 @@ static void connect_first(struct agent *a, uint32_t address)
     connect_next(a);
 }
 
-/*
- * Returns half of the pause plus a random part of up to the other half, so that the nodes of a site do not
- * reconnect in step.
- */
+/* Returns a random time between half and all of pause_ms, so that nodes do not all reconnect at once. */
 static uint64_t jittered(const struct agent *a, uint32_t pause_ms)
 {
     return pause_ms / 2 + a->random % (pause_ms / 2 + 1) + 1;
@@ -179,7 +176,10 @@ static void end_session(struct agent *a)
     a->connected_ms = 0;
 }
 
-/* Handles a closed connection: a session that worked is soon retried at the same host; others have failed. */
+/*
+ * Handles a closed connection. If the session had worked, the same host is retried after a short pause.
+ * Otherwise this counts as a failed attempt.
+ */
 static void resume_or_fail(struct agent *a)
 {
     bool worked = works(a);

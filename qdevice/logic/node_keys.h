@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The node list in the keys (nodelist.node.POSITION.NAME; docs/spec/qdevice-daemon.md section 5.2). Pure.
+ * Reads the node list from the keys nodelist.node.POSITION.NAME (docs/spec/qdevice-daemon.md section 5.2).
+ * Pure.
  */
 #ifndef QUORATE_QDEVICE_LOGIC_NODE_KEYS_H
 #define QUORATE_QDEVICE_LOGIC_NODE_KEYS_H
@@ -10,13 +11,17 @@
 #include "qdevice/logic/keys.h"
 
 /*
- * Lists all configured nodes in order of appearance, each id once. The caller owns the array. Q_ERR_INVALID:
- * no nodes, or one without an id (why names it); Q_ERR_NO_MEMORY.
+ * Lists all configured nodes in order of appearance, without duplicate IDs. The caller owns the array.
+ * Returns Q_ERR_INVALID, with the reason in `why`, if there are no nodes or a node has no ID. May also fail
+ * with Q_ERR_NO_MEMORY.
  */
 enum q_err node_keys_parse(const struct keys *keys, struct wire_node_info **nodes, uint32_t *count,
                            struct q_failure *why);
 
-/* Returns a node's name, or else its first address, from within the keys; "" if there is no such node. */
+/*
+ * Returns a node's name, or its first address if it has no name. The result points into `keys`. It is "" if
+ * there is no such node.
+ */
 const char *node_keys_name(const struct keys *keys, uint32_t id);
 
 /* A node whose quorum_votes is not 1. */

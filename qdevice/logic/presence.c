@@ -5,7 +5,10 @@
 #include "common/base/printable.h"
 #include "qdevice/logic/agent_machine.h"
 
-/* How long the warning about a duplicate node lasts. A copy that still runs is reported again by then. */
+/*
+ * How long the warning about a duplicate node lasts. If the duplicate is still running, the arbiter reports
+ * it again within this time.
+ */
 #define DUPLICATE_MS 20000
 
 void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes)

@@ -2,7 +2,7 @@
 /*
  * Tracks what the node keeps on disk (struct agent_stored). Other files request a change by writing to
  * a->to_store. They must not announce an agreement or a promise until it has been written, which a->stored
- * shows. The numbers of leases only spare other nodes a wait, so nothing waits for them to be written.
+ * shows. Lease numbers may be used before they are written. If they are lost, other nodes merely wait longer.
  */
 #include <string.h>
 
@@ -31,7 +31,10 @@ void store_add_ended(struct agent *a, uint64_t number)
     ended->values[ended->count++] = number;
 }
 
-/* A damaged file may have held anything that the setting allows, so assume the worst. */
+/*
+ * If the file is damaged, assume the worst that the setting allows: an unknown agreement and, with
+ * "without_arbiter: always", a promise.
+ */
 void store_on_restored(struct agent *a, const struct agent_stored *stored, bool damaged)
 {
     uint32_t setting_s = a->config.without_arbiter_s;
@@ -54,7 +57,8 @@ void store_on_stored(struct agent *a, bool ok)
 }
 
 /*
- * Returns whether a write is needed. After a failure one always is, since the disk may have either version.
+ * Returns whether a write is needed. A failed write is always repeated, because the disk may then hold either
+ * the old or the new state.
  */
 static bool is_due(const struct agent *a)
 {

@@ -21,13 +21,13 @@ void supervisor_init(struct supervisor *s)
     *s = (struct supervisor){0};
 }
 
-/*
- * Returns how long the voter may be silent from owes_since_ms on, before a successor, or the next one, is
- * started.
- */
+/* Returns how long to wait for the voter's answer, from owes_since_ms on, before starting a new successor. */
 static uint32_t voter_timeout_ms(const struct supervisor *s)
 {
-    /* The successor has to repeat the vote before votequorum drops it. */
+    /*
+     * Stay well below the device's timeout, so that a successor can repeat the vote before votequorum drops
+     * it.
+     */
     uint32_t calm_ms = MIN(CALM_TIMEOUT_MS, s->command.device_timeout_ms / 4);
 
     if (s->waited_ms >= HUNG_MS)
@@ -89,7 +89,10 @@ static void on_report(struct supervisor *s, const struct voting_report *report, 
     s->answered_ms = now_ms;
     s->waited_ms = 0;
     end_successor(s, out);
-    /* A core that refuses the voter gets no vote either, so the arbiter should give it to another node. */
+    /*
+     * A core that keeps refusing the voter's connection also counts as hung. This node cannot cast the vote,
+     * so the arbiter should give it to another node.
+     */
     set_hung(s, s->shut_out_since_ms != 0 && now_ms - s->shut_out_since_ms >= HUNG_MS, out);
     out->shut_out = out->tell_hung && s->core_hung;
 }

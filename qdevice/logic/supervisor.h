@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Decides when the voter is replaced, and when the core counts as hung. Pure; qdevice/voter/watch.c is its
- * shell. A vote ends with its lease only as long as there is a process that can end it.
+ * shell.
  *
- * The voter answers every command, and is asked several times a second, so that its silence shows before a NO
- * is needed. A voter that has died is replaced. A silent one gets a successor, and is killed as soon as that
- * has connected to votequorum. Not earlier: the core may only have been slow, and accept no new clients, so
- * that nobody could cast NO any more. The new voter polls at once: votequorum knows a device by its name, not
- * by its connection. If the voter and its successors are silent for 3.1 s, the core hangs.
+ * A vote ends with its lease only if a working voter is there to end it. So the supervisor sends the voter
+ * several commands a second, and expects an answer to each. A silent voter is thus noticed before a NO is
+ * needed.
+ *
+ * A dead voter is replaced at once. For a silent voter, a successor is started, and the old voter is killed
+ * only when the successor has connected to votequorum. The core may merely be slow, and may accept no new
+ * clients, so killing the voter earlier could leave nobody to cast NO. The new voter can poll at once,
+ * because votequorum knows a device by its name and not by its connection. If neither the voter nor a
+ * successor answers for 3.1 s, the core counts as hung.
  *
  * Silence is usually a stall of the machine or of the core, which a successor cannot shorten. So the voter
- * may be silent for 1.5 s, except while it has a NO to cast: the arbiter relies on that within hold_ms, so
- * then 100 ms are the limit, and a voter that has been silent for longer already gets its successor at once.
+ * may normally be silent for 1.5 s. While it has a NO to cast, the limit is 100 ms, because the arbiter
+ * expects that NO within hold_ms. Silence from before the NO counts towards that limit.
  *
  * While votequorum refuses the voter's polls, the device is registered again, at most once a second.
  */

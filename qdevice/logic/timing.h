@@ -3,10 +3,10 @@
  * Derives all the device's intervals from the configuration, in milliseconds. Pure.
  *
  * The heartbeat interval H follows the ring's timeouts. The other nodes notice a dead node only after the
- * token and consensus timeouts, so a lease that ends before then delays no failover, and every second of it
- * rides out a second of outage. H is two thirds of that time, because an upstream arbiter gives a silent
- * node's vote away after 1.5 H. It lies between 2 s and the upstream device's 8 s; a short
- * quorum.device.timeout or sync_timeout lowers it.
+ * token and consensus timeouts, so a lease that ends before then delays no failover, while a longer lease
+ * survives a longer outage of the arbiter. H is two thirds of that detection time, because an upstream
+ * arbiter gives a silent node's vote away after 1.5 H. It lies between 2 s and the upstream device's 8 s; a
+ * short quorum.device.timeout or sync_timeout lowers it.
  *
  * The lease ends half a second before those 1.5 H, counted from when the newest answered request was sent,
  * and the vote is gone hold_ms after that. With the default token of 3 s: H = 4 s, and the lease is 5.5 s.
@@ -47,7 +47,10 @@ struct timing {
     uint32_t pause_ms_max;
     /* How long to wait for a verdict on a new ring before casting NO, so that the node can continue. */
     uint32_t verdict_timeout_ms;
-    /* How much later than this node another one may notice a network partition and give up quorum. */
+    /*
+     * After a network partition, another node may give up quorum this much later than this node notices the
+     * split.
+     */
     uint32_t skew_ms;
     uint32_t ring_change_ms; /* the time from a failure to the new ring: token plus consensus */
 };
@@ -55,8 +58,8 @@ struct timing {
 void timing_derive(const struct timing_input *input, struct timing *timing);
 
 /*
- * Returns how long the arbiter should wait for heuristics with this timeout. It must still have the time to
- * decide before the other nodes give up waiting for their verdict.
+ * Returns how long the arbiter should wait for heuristics with this timeout. The result is capped, so that
+ * the arbiter can still decide before the other nodes give up waiting for their verdict.
  */
 uint32_t timing_heuristics_ms(const struct timing *timing, uint32_t timeout_ms);
 

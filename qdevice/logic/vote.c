@@ -23,10 +23,12 @@ static bool verdict_is_current(const struct agent *a)
 }
 
 /*
- * Returns when the lease of the last verdict ends. In the session that brought the verdict, every answer
- * extends it. A later session's answers do not: the arbiter may have counted the old lease down and granted
- * again. But a later session's silence ends it: the arbiter now goes by the lease that was stated there,
- * which may be a shorter one.
+ * Returns when the lease of the last verdict ends.
+ *
+ * In the session that brought the verdict, every answer extends the lease. Answers in a later session do not,
+ * because the arbiter may already have let the old lease expire and granted the vote elsewhere. But silence
+ * in a later session does end the lease. The arbiter now goes by the length stated in that session's INIT,
+ * which may be shorter.
  */
 uint64_t vote_lease_until_ms(const struct agent *a)
 {
@@ -106,9 +108,9 @@ static enum agent_cast decide(const struct agent *a)
 }
 
 /*
- * Returns when the voter is to cast NO by itself if it hears nothing from the agent, which may be stopped or
- * blocked: for this ring, or for a newer one that the agent has not told it about. After a NACK, a new ring
- * is given as much time as after an ACK.
+ * Returns when the voter must cast NO by itself if it hears no more from the agent, which may be stopped or
+ * blocked. The time also applies to a newer ring that the agent has not handled yet. So even a NO has such a
+ * time: votequorum may wait as long for a verdict on the next ring as it would after an ACK.
  */
 static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
 {
@@ -221,7 +223,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
 {
     bool decided = vote == WIRE_VOTE_ACK || vote == WIRE_VOTE_NACK;
 
-    /* A vote for a ring that has passed is void: votequorum waits for one that names the present ring. */
+    /* Ignore a vote for an earlier ring. Votequorum accepts only a vote that names the present ring. */
     if (!wire_ring_id_equal(ring, a->ring))
         return;
     if (reason.size > 0)
@@ -280,9 +282,11 @@ void vote_on_ring(struct agent *a)
     a->verdict_deadline_ms = a->now_ms + a->config.timing.verdict_timeout_ms;
     a->reason[0] = '\0';
     /*
-     * While votequorum waits, it shows its former answer. That may be "quorate" although this node holds no
-     * vote: the former ring needed none, or never finished its own wait. The arbiter does not wait for such a
-     * node before it gives a rival the vote. Nor does ffsplit wait for less than half of the nodes.
+     * Cast NO at once in the cases where the arbiter would not wait for this node before it gives a rival the
+     * vote: the node holds no vote, or it is in a minority under ffsplit.
+     *
+     * A waiting votequorum keeps showing its previous answer. That may be "quorate" even without a vote, if
+     * the previous ring needed none, or never finished its own wait.
      */
     if ((a->in_sync || a->quorate) &&
         (a->cast == AGENT_CAST_NO || a->verdict != WIRE_VOTE_ACK || is_minority))
@@ -290,8 +294,8 @@ void vote_on_ring(struct agent *a)
     if (!a->confirm_pending)
         return;
     /*
-     * Votequorum no longer accepts a NO for the previous ring: nothing is withdrawn until it has one for this
-     * ring.
+     * If a NACK is still to be confirmed, cast NO for the new ring. Votequorum no longer accepts a NO for the
+     * previous ring, so only this withdraws the vote.
      */
     if (a->confirm_vote == WIRE_VOTE_NACK)
         end_wait(a);

@@ -5,7 +5,10 @@
 #include <sys/param.h>
 
 #define TRY_AGAIN_MS 20
-/* How soon the voter repeats a NO of its own that was not accepted, unless a new ring is reported first. */
+/*
+ * After its command has expired, the voter retries a failed NO this soon, or at once if a new ring is
+ * reported.
+ */
 #define WITHDRAWAL_RETRY_MS 200
 /* How soon a refused poll is repeated. The daemon registers the device again in the meantime. */
 #define REFUSED_RETRY_MS 100
@@ -109,7 +112,10 @@ void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enu
         voting->accepted = voting->polled;
         voting->accepted_ring = poll->ring_id;
         voting->done = voting->command.sequence;
-        /* An orphaned voter does not keep the device registered as alive for ever. */
+        /*
+         * If the agent has died, do not repeat the poll. That would keep the device alive in votequorum for
+         * ever.
+         */
         voting->poll_at_ms = voting->agent_gone ? VOTING_NEVER : now_ms + voting->command.poll_ms;
         return;
     case VOTING_TRY_AGAIN:

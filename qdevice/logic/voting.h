@@ -16,8 +16,9 @@
  *   repeated)
  *   void, or agent gone      | NO for the newest ring at once; with an agent also every poll_ms
  *
- * A command is carried out when votequorum has accepted a poll of what was wanted then. CS_ERR_MESSAGE_ERROR
- * does not count: the ring has changed, and votequorum still uses the vote for the previous one.
+ * A command is carried out when votequorum has accepted a poll that was made while the command was the
+ * newest. CS_ERR_MESSAGE_ERROR does not count: the ring has changed, and votequorum still uses the vote for
+ * the previous one.
  *
  * A poll is refused if the device is not registered. The voter reports that and keeps trying; the daemon
  * registers the device again (supervisor.h).
@@ -46,7 +47,7 @@ struct voting_command {
     struct wire_ring_id ring_id;
     /* When the command expires (CLOCK_BOOTTIME), and the voter casts NO by itself. May be VOTING_NEVER. */
     uint64_t until_ms;
-    /* If not 0, the command already expires at this time once votequorum has reported a newer ring. */
+    /* An earlier expiry time, which applies once votequorum has reported a newer ring. 0 if there is none. */
     uint64_t next_ring_until_ms;
     uint32_t poll_ms;           /* the interval between polls */
     uint32_t device_timeout_ms; /* how long votequorum considers the device alive after a poll */
@@ -95,9 +96,10 @@ struct voting_poll {
     bool yes;
     struct wire_ring_id ring_id;
     /*
-     * The first NO for this ring. If it repeats the previous vote, votequorum sends no message, and an idle
-     * ring finishes its synchronisation only after totem.hold. Until then clients see the old ring's
-     * "quorate". So once the poll is accepted, make the core send something (docs/spec/observed.md).
+     * The shell must make the core send a message once this poll is accepted. This is set if the first vote
+     * for a ring is NO. If that repeats the previous vote, votequorum sends nothing, and an idle ring
+     * finishes its synchronisation only after totem.hold. Until then, clients would see the old ring's
+     * "quorate" (docs/spec/observed.md).
      */
     bool wakes_ring;
 };
@@ -107,7 +109,10 @@ void voting_on_command(struct voting *voting, const struct voting_command *comma
 void voting_on_ring(struct voting *voting, struct wire_ring_id ring_id);
 void voting_on_agent_gone(struct voting *voting);
 
-/* Returns whether to poll votequorum now, and with what. Then call voting_on_polled, and ask again. */
+/*
+ * Returns whether votequorum must be polled now, and if so fills in *poll. After polling, call
+ * voting_on_polled(), and then this function again.
+ */
 bool voting_next_poll(const struct voting *voting, uint64_t now_ms, struct voting_poll *poll);
 void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enum voting_result result,
                       uint64_t now_ms);
@@ -115,7 +120,10 @@ void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enu
 /* Returns when voting_next_poll() must be called again if nothing happens before, or VOTING_NEVER. */
 uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms);
 
-/* Returns whether an orphaned voter is done: votequorum has a NO for the newest ring, or no device. */
+/*
+ * Returns whether the vote is withdrawn: votequorum has accepted a NO for the newest ring, or it refuses
+ * polls. A voter whose agent has died waits for this.
+ */
 bool voting_is_withdrawn(const struct voting *voting);
 
 #endif

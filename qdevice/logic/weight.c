@@ -2,8 +2,8 @@
 /*
  * Chooses the weight that goes with the report of a ring (qnetd/logic/ranking.h).
  *
- * The partitions must be compared as they were before the vote was decided, because resource managers then
- * stop and start services because of it. So a ring gets the newest weight from before it formed. It keeps
+ * The partitions must be compared as they were before the vote was decided, because the decision itself makes
+ * resource managers stop and start services. So a ring gets the newest weight from before it formed. It keeps
  * that weight, also for an arbiter that has restarted, so that a later change never moves the vote.
  */
 #include "qdevice/logic/agent_machine.h"
@@ -43,8 +43,8 @@ void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_prom
 }
 
 /*
- * A ring forms token + consensus after the failure that caused it. If the probe began to fail within that
- * time, the cause may be the same, so its last answer still counts.
+ * If the probe has only just begun to fail, use its last known weight. A ring forms ring_change_ms after the
+ * failure that caused it, and that same failure may have broken the probe.
  */
 void weight_on_ring(struct agent *a)
 {

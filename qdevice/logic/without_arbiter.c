@@ -2,15 +2,15 @@
 /*
  * Voting while the arbiter is away (docs/design/safety.md, "The extended lease"). A node may do that with an
  * extended lease, because it was elected, or because an administrator forces it. These rights exist only in
- * this process: a node that has restarted holds nothing, which is why "I have switched it off" is enough for
- * an administrator to say.
+ * this process: a node that has restarted holds none of them. So an administrator only has to confirm that a
+ * node has been switched off.
  *
  * An extended lease is for one ring. The holder may be unable to tell the arbiter that it has ended, so it
  * also tells the other devices (election.c), which store the number and relay it. For that reason a lease
  * that has ended is never accepted again.
  *
- * The voter is never given more than quorum.device.timeout at a time. So if the agent is stopped or blocked,
- * the voter still answers new rings with NO, and the other node is not kept waiting.
+ * The voter may never cast such a vote for longer than quorum.device.timeout at a time. So if the agent is
+ * stopped or blocked, the voter still answers new rings with NO, and the other node is not kept waiting.
  */
 #include <stdio.h>
 #include <string.h>
@@ -91,9 +91,9 @@ void extended_on_info(struct agent *a, const struct wire_message *message)
 /* ---- what is cast ---- */
 
 /*
- * Returns whether this node must cast NO because of its promise. That holds even in the whole ring, which
- * needs no vote. After a YES, votequorum would go on showing quorum in the next ring until the agent had told
- * the voter about it.
+ * Returns whether this node must cast NO because of its promise. It must even while both nodes are in the
+ * ring. If it cast YES there, votequorum would keep showing quorum after a split, until the agent had told
+ * the voter about the new ring.
  */
 bool without_arbiter_must_yield(const struct agent *a)
 {
@@ -107,8 +107,8 @@ bool without_arbiter_may_vote(const struct agent *a)
 }
 
 /*
- * Even a ring with the same members ends a lease, since some of them may have been in other rings meanwhile.
- * Only a node that stays alone can rule that out.
+ * A new ring ends the extended lease even if it has the same members, since some of them may have been in
+ * other rings meanwhile. The lease survives only if this node was alone and still is.
  */
 void without_arbiter_on_ring(struct agent *a, const struct node_set *former)
 {
@@ -126,8 +126,8 @@ void without_arbiter_on_ring(struct agent *a, const struct node_set *former)
 
 /*
  * After a network partition the other node still shows the whole ring's quorum until it has formed its own
- * ring. An arbiter would wait for its report. Without one, an elected node waits for as long as that can
- * take. Votequorum goes on showing the previous answer meanwhile, so quorum is not lost.
+ * ring. An arbiter would wait for its report. Without an arbiter, the elected node waits for the longest time
+ * that this can take. Votequorum goes on showing the previous answer meanwhile, so quorum is not lost.
  */
 bool without_arbiter_must_wait(const struct agent *a)
 {

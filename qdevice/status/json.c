@@ -11,7 +11,9 @@ static json_t *wall_time(uint64_t at_ms)
     return at_ms == 0 ? json_null() : q_json_time(clock_wall_ms() - (int64_t)(clock_monotonic_ms() - at_ms));
 }
 
-/* Names come from the configuration and may be any bytes; JSON takes only UTF-8. */
+/*
+ * Returns a JSON string, or a placeholder if the bytes are not UTF-8. Configured names may contain any bytes.
+ */
 static json_t *text(const char *bytes)
 {
     json_t *value = json_string(bytes);

@@ -147,8 +147,8 @@ static int core_fd(const struct process *process)
 }
 
 /*
- * Finds the next poll that is due. Attaching to a hung core blocks until it continues, so decide what to poll
- * afterwards.
+ * Finds the next poll that is due, and attaches to the core if necessary. Attaching blocks while the core
+ * hangs, so the poll is chosen again afterwards.
  */
 static bool next_poll(struct process *process, struct voting_poll *poll)
 {
@@ -221,7 +221,10 @@ static int time_left_ms(const struct process *process)
     return at_ms - now_ms > INT_MAX ? INT_MAX : (int)(at_ms - now_ms);
 }
 
-/* Connects to votequorum once a command names a ring. If the agent dies, the voter must know the newest. */
+/*
+ * Connects to votequorum as soon as a command names a ring. The voter needs its notifications, so that it can
+ * cast NO for the newest ring if the agent dies.
+ */
 static void follow_rings(struct process *process)
 {
     if (process->voting.command.ring_id.seq != 0)

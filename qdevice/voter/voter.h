@@ -32,8 +32,8 @@ struct voter {
 #define VOTER_NONE ((struct voter){.pid = -1, .fd = -1})
 
 /*
- * Forks the voter. Called before there are other descriptors, and again after the voter has died. `lock_file`
- * tells an orphaned voter whether another daemon has started. Both texts are copied. Q_ERR_IO with errno.
+ * Forks a voter. If the agent dies, the voter checks `lock_file` to see whether another daemon has started.
+ * Both strings are copied. On failure it returns Q_ERR_IO, with errno set.
  */
 enum q_err voter_start(struct voter *voter, const char *device_name, const char *lock_file);
 

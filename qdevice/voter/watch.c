@@ -73,7 +73,7 @@ static void reap_former(struct voter_watch *watch)
 static void on_time(void *data)
 {
     reap_former(data);
-    /* Read pending reports first: this process may have stalled itself, which is not the voter's silence. */
+    /* Read pending reports first. If this process has stalled, the voter would otherwise seem silent. */
     hear(data);
     step(data, (struct supervisor_event){.type = SUPERVISOR_EV_TIME});
 }
