@@ -35,7 +35,7 @@ void actions_init(struct actions *actions, size_t item_size);
 void actions_fini(struct actions *actions);
 void actions_reset(struct actions *actions);
 
-/* Appends a zeroed action and returns it. It is valid until the next one. */
+/* Appends a zeroed action and returns it. The pointer is valid until the next action is added. */
 void *actions_add(struct actions *actions);
 
 /*

@@ -7,8 +7,8 @@
  * the daemon must carry out none of the actions. Nor may it shut down cleanly, because peers trust the
  * messages of a clean shutdown. The peers see a crash instead, which the protocols survive.
  *
- * If a peer chooses a size or a count, check it against its limit before allocating. Where a failure need
- * cost only one connection or one answer, use malloc() or a q_buf, and handle the error.
+ * If a peer chooses a size or a count, check it against its limit before allocating. If a failure can be
+ * limited to one connection or one answer, use malloc() or a q_buf, and handle the error.
  */
 #ifndef QUORATE_COMMON_BASE_ALLOC_H
 #define QUORATE_COMMON_BASE_ALLOC_H
@@ -16,7 +16,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Allocate like the functions of the C library; release the result with free(). A size may be 0. */
+/*
+ * These allocate like their namesakes in the C library, and accept a size of 0. Release the result with
+ * free().
+ */
 void *q_malloc(size_t size) __attribute__((malloc, returns_nonnull, alloc_size(1)));
 void *q_calloc(size_t count, size_t size) __attribute__((malloc, returns_nonnull, alloc_size(1, 2)));
 void *q_realloc(void *old, size_t size) __attribute__((returns_nonnull, alloc_size(2)));

@@ -11,7 +11,7 @@ bool array_grow(void *items, size_t *capacity, size_t item_size)
     size_t wanted = *capacity > 0 ? 2 * *capacity : CAPACITY_MIN;
     void *array;
 
-    memcpy(&array, items, sizeof(array)); /* `items` may be the address of any type of pointer */
+    memcpy(&array, items, sizeof(array)); /* memcpy, because *items may be a pointer of any type */
     array = realloc(array, wanted * item_size);
     if (array == NULL)
         return false;

@@ -25,7 +25,10 @@ const uint8_t *q_buf_bytes(const struct q_buf *buf)
     return buf->data == NULL ? nothing : buf->data + buf->start;
 }
 
-/* Returns the next power of two that holds `needed`; 0 if no object can be that large. */
+/*
+ * Returns the smallest power of two that is at least `needed` and at least CAPACITY_MIN. Returns 0 if no
+ * object can be that large.
+ */
 static size_t capacity_for(size_t needed)
 {
     size_t capacity = CAPACITY_MIN;
@@ -50,7 +53,7 @@ static bool grow(struct q_buf *buf, size_t size)
     if (buf->size > 0) {
         assert(buf->data != NULL);
         memcpy(data, buf->data + buf->start, buf->size);
-        explicit_bzero(buf->data + buf->start, buf->size); /* the buffer may hold a private key */
+        explicit_bzero(buf->data + buf->start, buf->size); /* wipe the old copy: it may be a private key */
     }
     free(buf->data);
     buf->data = data;

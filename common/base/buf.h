@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 struct q_buf {
-    uint8_t *data;   /* start of the allocation; NULL while empty */
+    uint8_t *data;   /* the start of the allocation; NULL if nothing is allocated */
     size_t start;    /* offset of the first byte not yet consumed */
     size_t size;     /* bytes held, counted from start */
     size_t capacity; /* bytes allocated */
@@ -28,7 +28,10 @@ void q_buf_fini(struct q_buf *buf);
 /* Returns the buf->size bytes that are held; never NULL. Valid until the next append or reserve. */
 const uint8_t *q_buf_bytes(const struct q_buf *buf);
 
-/* Returns room for `size` more bytes, for q_buf_commit. Without memory: NULL, and `failed` is set. */
+/*
+ * Returns room for `size` more bytes. After writing to it, call q_buf_commit(). If memory runs out, it sets
+ * `failed` and returns NULL.
+ */
 uint8_t *q_buf_reserve(struct q_buf *buf, size_t size);
 void q_buf_commit(struct q_buf *buf, size_t size);
 

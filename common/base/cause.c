@@ -59,7 +59,10 @@ const char *const cause_decided_names[DECIDED_OTHER] = {
     [DECIDED_LOST] = "lost",
 };
 
-/* Returns the index of the key's value in `names`: 0 without the key, and `other` for an unknown value. */
+/*
+ * Returns the index in `names` of the key's value. Returns 0 if the line lacks the key, and `other` if the
+ * value is not in `names`.
+ */
 static int read_code(const char *line, const char *key, const char *const *names, int other)
 {
     if (fields_find(line, key) == NULL)

@@ -5,7 +5,7 @@
  * cause_read(). docs/reference/json.md lists the same codes for other programs. Pure.
  *
  * In each enum, NONE means that the line lacks the key, and OTHER that a newer program has sent a code which
- * this one does not know.
+ * this program does not know.
  */
 #ifndef QUORATE_COMMON_BASE_CAUSE_H
 #define QUORATE_COMMON_BASE_CAUSE_H

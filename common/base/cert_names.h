@@ -6,9 +6,9 @@
  * A cluster's name must match the first name exactly. An arbiter's may match any name, ignoring ASCII case.
  * There are no wildcards.
  *
- * Only the first name counts because a node names its cluster before TLS begins. If its certificate allowed
- * two names, an attacker on the path could move the node to a separate cluster, and both partitions of the
- * real cluster would get a vote.
+ * For a cluster, only the first name counts, because a node names its cluster before TLS begins. If its
+ * certificate allowed two names, an attacker on the path could move the node to a separate cluster, and both
+ * partitions of the real cluster would get a vote.
  */
 #ifndef QUORATE_COMMON_BASE_CERT_NAMES_H
 #define QUORATE_COMMON_BASE_CERT_NAMES_H

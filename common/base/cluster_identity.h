@@ -5,7 +5,7 @@
  *
  * The arbiter generates it when it first invites a node of a cluster, and puts it into each certificate as
  * the alternative name "quorate-cluster:UUID". We avoid "urn:uuid:", because an external CA may already use
- * that for something that differs between nodes.
+ * that prefix for a value that differs between nodes.
  */
 #ifndef QUORATE_COMMON_BASE_CLUSTER_IDENTITY_H
 #define QUORATE_COMMON_BASE_CLUSTER_IDENTITY_H

@@ -36,7 +36,10 @@ static bool is_blank(char c)
     return c == ' ' || c == '\t';
 }
 
-/* Copies `size` bytes to `to`, without surrounding blanks and without trailing `also` characters. */
+/*
+ * Copies `size` bytes to `to`, and trims blanks from both ends. The character `also` is trimmed from the end
+ * too, unless it is NUL.
+ */
 static void copy_trimmed(char *to, const char *text, size_t size, char also)
 {
     while (size > 0 && is_blank(text[0])) {

@@ -31,7 +31,7 @@ struct deadline_heap {
 void deadline_heap_init(struct deadline_heap *heap);
 void deadline_heap_fini(struct deadline_heap *heap);
 
-/* Prepares memory for one more entry than there are, so that deadline_set cannot fail afterwards. */
+/* Makes room for `count` entries in total, so that deadline_set() never has to allocate. */
 enum q_err deadline_heap_reserve(struct deadline_heap *heap, size_t count);
 
 void deadline_init(struct deadline *deadline, int kind);

@@ -8,8 +8,9 @@
 #include <stddef.h>
 
 /*
- * Copies the last value of the variable in `text`: on one line, without its quotes, and cut to fit `size`,
- * which is at least 1. If the text does not set the variable, `value` stays as it is.
+ * Copies the value of the variable `name` from `text`. If it is set more than once, the last value counts.
+ * The copy has no quotes or line breaks, and is truncated to fit `size`, which must be at least 1. If the
+ * variable is not set, `value` is left unchanged.
  */
 void env_file_get(const char *text, const char *name, char *value, size_t size);
 

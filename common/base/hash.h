@@ -12,7 +12,9 @@
 static inline uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
-        /* clang-tidy 14 takes all but the first byte of a wider array element for uninitialised. */
+        /*
+         * Suppress a false warning: clang-tidy 14 thinks that only the first byte of a wide element is set.
+         */
         /* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult) */
         hash = (hash ^ ((const uint8_t *)bytes)[i]) * UINT64_C(0x100000001b3);
     }

@@ -17,8 +17,8 @@ struct log_budget {
 };
 
 /*
- * Returns whether a line may be written at now_ms (monotonic). If so, *left_out is how many lines have been
- * suppressed since the last one. burst > 0, refill_ms > 0.
+ * Returns whether a line may be written at the monotonic time now_ms. If so, it sets *left_out to the number
+ * of lines suppressed since the last written line. `burst` and refill_ms must be above 0.
  */
 bool log_budget_take(struct log_budget *budget, uint32_t burst, uint32_t refill_ms, uint64_t now_ms,
                      uint64_t *left_out);

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A set of node IDs, stored as a sorted array without duplicates, which the set owns. Pure. Sets are assigned
- * as a whole, compared and printed, but never edited in place.
- *
- * Except for node_set_try_unite(), a function that lacks memory ends the process (alloc.h). So check the
- * length of a peer's list before making a set of it.
+ * A set of node IDs, stored as a sorted array without duplicates, which the set owns. Pure. Except for
+ * node_set_try_unite(), a function that lacks memory ends the process (alloc.h). So check the length of a
+ * peer's list before making a set of it.
  */
 #ifndef QUORATE_COMMON_BASE_NODE_SET_H
 #define QUORATE_COMMON_BASE_NODE_SET_H
@@ -14,14 +12,14 @@
 #include <stdint.h>
 
 struct node_set {
-    uint32_t *ids; /* ascending, unique; NULL when empty */
+    uint32_t *ids; /* ascending and unique; may be NULL if the set is empty */
     uint32_t count;
 };
 
 void node_set_init(struct node_set *set);
 void node_set_fini(struct node_set *set);
 
-/* Becomes the set of ids[0..count-1] (any order, duplicates allowed). */
+/* Replaces the set with these IDs, which may be in any order and may contain duplicates. */
 void node_set_assign(struct node_set *set, const uint32_t *ids, size_t count);
 void node_set_copy(struct node_set *set, const struct node_set *from);
 /* Adds every element of `other`. */

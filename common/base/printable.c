@@ -17,7 +17,7 @@ static size_t utf8_length(uint8_t first)
     return first < 0xf0 ? 3 : 4;
 }
 
-/* Returns the length of the character at bytes[0] if it is valid UTF-8 and no control character, else 0. */
+/* Returns the length of the first character in bytes, or 0 if it is a control character or invalid UTF-8. */
 static size_t plain_length(const uint8_t *bytes, size_t byte_count)
 {
     /* The lowest allowed code point for each length. Lower ones are controls, or overlong encodings. */

@@ -12,14 +12,14 @@
 #include <stdint.h>
 
 /*
- * Writes a terminated text of at most size - 1 bytes (size > 0); one that does not fit ends in "...".
- * Returns false if it was cut off. Works with any bytes, NUL included.
+ * Writes a printable version of any bytes, including NULs, to `text`, and terminates it. `size` must be above
+ * 0. If the result does not fit, it ends in "...", and the function returns false.
  */
 bool printable_text(const void *bytes, size_t byte_count, char *text, size_t size);
 
 /*
- * Replaces with '?' every byte that belongs to a control character or is not valid UTF-8, since that could
- * steer a terminal. Tabs and line ends stay if `lines`. Use it for the texts of other programs.
+ * Replaces control characters and invalid UTF-8 with '?', in place, because such bytes could control a
+ * terminal. If `lines` is true, tabs and newlines are kept. Use it for text from other programs.
  */
 void printable_disarm(void *bytes, size_t byte_count, bool lines);
 

@@ -19,7 +19,7 @@ static inline void rate_limit_charge(struct rate_limit *limit, uint64_t cost_ms,
     limit->paid_ms = (limit->paid_ms > now_ms ? limit->paid_ms : now_ms) + cost_ms;
 }
 
-/* Returns the time from which the debt is at most `tolerated_ms`. It may be in the past. */
+/* Returns when the debt will have shrunk to tolerated_ms. That time may be in the past. */
 static inline uint64_t rate_limit_due_ms(const struct rate_limit *limit, uint64_t tolerated_ms)
 {
     return limit->paid_ms > tolerated_ms ? limit->paid_ms - tolerated_ms : 0;

@@ -64,7 +64,10 @@ uint64_t service_nodes(const struct service_summary *service)
     return nodes[INSTANCE_RUNNING] != 0 ? nodes[INSTANCE_RUNNING] : nodes[INSTANCE_UNMONITORED];
 }
 
-/* While the manager is busy with anything at all, a service without a place looks as if it were pending. */
+/*
+ * An issue of a pending service is accepted too. While the manager is busy with any action, a service that
+ * has no node to run on is reported as pending.
+ */
 bool service_has_no_place(const struct services_report *report, const struct service_summary *service)
 {
     const struct service *issue = service_issue(report, service);

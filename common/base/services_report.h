@@ -18,7 +18,10 @@
 #define SERVICES_PENDING_S 120 /* after this time, a service that does not work is an outage */
 /* The same limit as SERVICES_PENDING_S for Proxmox VE, whose failover takes two or three minutes. */
 #define SERVICES_PROXMOX_PENDING_S 300
-/* The service log starts a new file at this size in bytes, and gets a line at least at this interval. */
+/*
+ * The service log starts a new file after SERVICES_LOG_SIZE bytes. If nothing changes, it gets an "alive"
+ * line every SERVICES_LOG_ALIVE_S seconds.
+ */
 #define SERVICES_LOG_SIZE (512 * 1024)
 #define SERVICES_LOG_ALIVE_S 300
 #define SERVICES_NO_INDEX UINT32_MAX
@@ -38,7 +41,7 @@ enum services_policy {
 
 enum services_watchdog { WATCHDOG_NONE, WATCHDOG_SBD, WATCHDOG_PROXMOX };
 
-/* Why a node cannot take services. Only the reasons that a command can remedy are told apart. */
+/* Why a node cannot take services. Reasons that no command can fix are all REASON_OTHER. */
 enum services_reason { REASON_OTHER, REASON_STANDBY, REASON_MAINTENANCE, REASON_STOPPED };
 
 struct services_node {
@@ -103,7 +106,10 @@ enum services_forecast {
 /* What a service does on one node. */
 enum instance_state {
     INSTANCE_RUNNING,
-    /* The instance was started after a failure, and has not outlived its monitor's interval (tracker.h). */
+    /*
+     * The instance was started after a failure, and has not yet run for a whole monitor interval. So it may
+     * already have failed again unnoticed (tracker.h).
+     */
     INSTANCE_UNPROVEN,
     /* The instance ran when the manager last looked. The node is in maintenance mode, or out of reach. */
     INSTANCE_UNMONITORED,
@@ -139,14 +145,17 @@ struct service {
     char name[SERVICES_NAME_SIZE];
     /* An index into `nodes`. It is node_count for a remote node, and for an issue without a node. */
     uint32_t node;
-    /* The service's index in `summaries`. An issue has one only if service_does_not_work(). */
+    /*
+     * The service's index in `summaries`. For an issue, this is valid only if service_does_not_work() is
+     * true.
+     */
     uint32_t summary;
     /* The instance is promoted, or the issue concerns only the promoted role. */
     bool is_promoted;
 
     /* ---- only for an instance ---- */
     enum instance_state state;
-    /* The node's bit in the masks of a summary. Remote nodes share the bits that no member uses. */
+    /* The node's bit in service_summary.nodes. Remote nodes share the bits that no cluster member uses. */
     uint64_t node_bit;
     /* Nothing would start this instance elsewhere. */
     bool is_unmanaged;
@@ -169,9 +178,9 @@ struct service_failure {
     int64_t time;
     /* A start or promotion has failed, not a running instance. */
     bool is_of_start;
-    /* The monitor's timeout, if the monitor has failed by running into it; otherwise 0. */
+    /* If the failure was a monitor that timed out, this is the monitor's timeout. Otherwise it is 0. */
     uint32_t timeout_s;
-    /* The node's bit in the masks of a summary. */
+    /* The node's bit in service_summary.nodes. */
     uint64_t node_bit;
 };
 
@@ -180,23 +189,30 @@ struct service_summary {
     char name[SERVICES_NAME_SIZE];
     /* The index of the issue that says why the service does not work, or SERVICES_NO_INDEX. */
     uint32_t issue;
-    /* For each state, a mask of services_node_bit(). The replicas of a promotable service are left out. */
+    /*
+     * For each instance state, the nodes that have such an instance, as a mask of services_node_bit(). If the
+     * service needs promotion, its replicas count only while they are starting or being promoted.
+     */
     uint64_t nodes[INSTANCE_STATE_COUNT];
     /* The service works only if an instance is promoted. */
     bool needs_promotion;
     bool is_disabled;
     /* The manager remembers a failure of this service. */
     bool has_failure;
-    /* The service has failed again long after its first failure, without having been proven in between. */
+    /*
+     * The service has failed again long after its first failure, and was never seen to work in between (rule
+     * 2 in tracker.h).
+     */
     bool keeps_failing;
     /*
-     * The index of the service whose start or promotion this one is waiting for, which may be itself; or
-     * SERVICES_NO_INDEX. The tracker removes an operation that is overdue, or a retry.
+     * If this service is waiting for a start or promotion, this is the index of the service being started or
+     * promoted, which may be this service itself. Otherwise it is SERVICES_NO_INDEX. The tracker also sets
+     * SERVICES_NO_INDEX if that operation is overdue or is a retry.
      */
     uint32_t awaited;
     /*
-     * The parts of the issue's pending_s that were spent waiting for a start or promotion, by awaited
-     * service.
+     * How much of the issue's pending_s was spent waiting for starts and promotions. Each entry names one
+     * service that was awaited, and the seconds spent waiting for it.
      */
     struct {
         uint32_t summary, seconds;
@@ -206,7 +222,7 @@ struct service_summary {
 /* A service that the manager knows, running or not; or a group, clone or bundle. */
 struct configured_service {
     char name[SERVICES_NAME_SIZE];
-    /* The service is a member of this group, clone or bundle, unless that is "". */
+    /* The name of the group, clone or bundle that contains the service, or "". */
     char parent[SERVICES_NAME_SIZE];
 };
 
@@ -215,7 +231,7 @@ struct services_report {
     char manager[SERVICES_NAME_SIZE];
     /* A sentence that says why it is not known what runs where. */
     char problem[SERVICES_TEXT_SIZE];
-    /* The manager does not run on this node. If `problem` is empty, it never has. */
+    /* The manager is not running on this node. If `problem` is empty, it has never run here. */
     bool is_stopped;
     /* The manager lacks quorum or a controller, so it may not know what runs on the other nodes. */
     bool is_outdated;
@@ -264,7 +280,7 @@ struct services_report {
 
 /*
  * Fills in each summary's `nodes` and `needs_promotion` from the instances. If an issue says that a service
- * does not work, none of its instances stays "running" in the wanted role.
+ * does not work, its running instances in the wanted role become INSTANCE_UNPROVEN.
  */
 void services_summarise(struct services_report *report);
 
@@ -274,7 +290,9 @@ const struct service *service_issue(const struct services_report *report,
 
 /* What the caller of service_state() knows beyond the report. */
 struct service_context {
-    /* For how long this node has had quorum. The manager could start nothing before. */
+    /*
+     * How long this node has had quorum. Earlier pending time does not count, since nothing could be started.
+     */
     int64_t quorate_s;
     /* This much of the service's pending time has been accepted by the administrator. */
     uint32_t accepted_s;
@@ -285,7 +303,11 @@ struct service_context {
 enum service_state service_state(const struct services_report *report, const struct service_summary *service,
                                  struct service_context context);
 
-/* Returns the mask of the nodes on which the service runs or, failing that, is being started or last ran. */
+/*
+ * Returns a mask of the nodes on which the service runs. For a service that does not work, these are the
+ * nodes where it is starting, being promoted or unproven. If it has no issue and no running instance, they
+ * are the nodes where it was last seen running.
+ */
 uint64_t service_nodes(const struct service_summary *service);
 
 /* Returns whether the service merely has no node to run on. It has not failed, and is not being started. */

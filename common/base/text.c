@@ -45,7 +45,7 @@ struct duration_text text_duration(uint64_t seconds)
 
     while (unit > 0 && seconds + lengths_s[unit - 1] / 2 < 2 * lengths_s[unit])
         unit--;
-    smaller = unit > 0 && seconds < 7 * 86400 ? unit - 1 : unit; /* after a week, the hours are noise */
+    smaller = unit > 0 && seconds < 7 * 86400 ? unit - 1 : unit; /* from a week on, show only days */
     seconds += lengths_s[smaller] / 2;
     count = (unsigned)(seconds / lengths_s[unit]);
     rest = (unsigned)(seconds % lengths_s[unit] / lengths_s[smaller]);

@@ -23,13 +23,16 @@ static bool fail(struct control_answer *answer, enum control_outcome outcome, co
     return false;
 }
 
-/* Waits for readiness, or a signal. False: timed out. */
+/* Waits until the socket is ready, or a signal arrives. Returns false if the deadline has passed. */
 static bool wait_for(int fd, short events, uint64_t deadline_ms)
 {
     return clock_poll_until(fd, events, deadline_ms) || clock_monotonic_ms() < deadline_ms;
 }
 
-/* Returns the connected descriptor, or -1 after filling the answer. */
+/*
+ * Connects to the socket, and returns the descriptor. On failure it puts the error in `answer`, and returns
+ * -1.
+ */
 static int connect_to(const char *path, uint64_t deadline_ms, struct control_answer *answer)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -46,7 +49,10 @@ static int connect_to(const char *path, uint64_t deadline_ms, struct control_ans
         fail(answer, CONTROL_CANNOT_CONNECT, strerror(errno));
         return -1;
     }
-    /* A full backlog answers EAGAIN at once, and there is nothing to poll for. */
+    /*
+     * If the daemon's backlog is full, connect() fails with EAGAIN. We cannot poll for room, so sleep and
+     * retry.
+     */
     while (connect(fd, (struct sockaddr *)&address, sizeof(address)) != 0) {
         int error = errno;
 

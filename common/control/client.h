@@ -13,7 +13,7 @@
 #include "common/base/buf.h"
 
 #define CONTROL_REQUEST_SIZE_MAX 4096
-#define CONTROL_ANSWER_SIZE_MAX (32u << 20) /* three times what an arbiter sends at most by default */
+#define CONTROL_ANSWER_SIZE_MAX (32u << 20) /* three times the arbiter's default ipc_max_send_size */
 #define CONTROL_STATUS_LINE_MAX 511
 #define CONTROL_ERR_SIZE 256
 
@@ -21,7 +21,7 @@ enum control_outcome {
     CONTROL_OK,             /* `body` is the reply after the line "OK" */
     CONTROL_REFUSED,        /* body is the daemon's error text, without control characters */
     CONTROL_INTERNAL,       /* the request is too long, cannot be sent, or the status line is too long */
-    CONTROL_CANNOT_CONNECT, /* error_text is that of errno */
+    CONTROL_CANNOT_CONNECT, /* error_text is from strerror() */
     CONTROL_NO_REPLY,       /* the daemon closed the connection without a reply */
     CONTROL_UNKNOWN_REPLY,  /* neither OK nor Error, or larger than CONTROL_ANSWER_SIZE_MAX */
     CONTROL_TIMED_OUT

@@ -27,8 +27,8 @@
 
 /*
  * Parses a daemon's answer for a tool, which may run as root and does not trust the daemon. Control
- * characters in strings become '?'. Returns NULL if the answer is not JSON, or is too large. Its estimated
- * size in memory is subtracted from *budget, which becomes 0 if it does not suffice.
+ * characters in strings become '?'. Returns NULL if the answer is not JSON, or is too large. The answer's
+ * estimated size in memory is subtracted from *budget. If the budget is too small, it becomes 0.
  */
 json_t *control_json(const struct control_answer *answer, size_t *budget);
 
@@ -65,10 +65,16 @@ char *q_json_dumps(const json_t *json, size_t flags);
 /* Appends the value and a newline to `out`, and releases the value. A NULL value sets out->failed. */
 void q_json_write(json_t *json, size_t flags, struct q_buf *out);
 
-/* Prints the value and a newline to stdout, flushes, and releases the value. False on failure or NULL. */
+/*
+ * Prints the value and a newline to stdout, flushes, and releases the value. Returns false if writing fails,
+ * or if the value is NULL.
+ */
 bool q_json_print(json_t *json, size_t flags);
 
-/* Returns the time that q_json_time() has written, in seconds since 1970; 0 if there is no such member. */
+/*
+ * Parses a member that q_json_time() has written. Returns seconds since 1970, or 0 if it is missing or
+ * invalid.
+ */
 int64_t q_json_read_time_s(const json_t *object, const char *key);
 int64_t q_json_read_time_ms(const json_t *object, const char *key);
 

@@ -33,7 +33,7 @@ void control_request_fini(struct control_request *request);
 /* Returns whether word `index` exists and equals `word`, ignoring case. */
 bool control_request_is(const struct control_request *request, size_t index, const char *word);
 
-/* Appends `text` as one quoted word and a blank, as the tools send names. */
+/* Appends `text` as one quoted word, followed by a blank. The tools send cluster names this way. */
 void control_request_append_quoted(struct q_buf *buf, const char *text);
 
 #endif

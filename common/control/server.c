@@ -154,8 +154,10 @@ static int32_t on_client(int32_t fd, int32_t revents, void *data)
     return -1;
 }
 
-/* Drops the client that has been silent for longest; otherwise a few such clients would lock the tools
- * out. */
+/*
+ * Drops the oldest client that has not sent a request, and returns false if there is none. Otherwise a few
+ * silent clients could lock the tools out.
+ */
 static bool dismiss_silent(struct control_server *server)
 {
     struct control_client *oldest = NULL;

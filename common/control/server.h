@@ -46,8 +46,8 @@ struct control_server_config {
 struct control_server;
 
 /*
- * Starts to listen on the control socket. config is copied; its options and the command table are borrowed.
- * Q_ERR_IO, Q_ERR_NO_MEMORY with a line in why.
+ * Starts to listen on the control socket. `config` is copied, but its options and its command table are
+ * borrowed. After Q_ERR_IO or Q_ERR_NO_MEMORY, `why` explains the failure.
  */
 enum q_err control_server_new(const struct control_server_config *config, struct control_server **out,
                               struct q_failure *why);
@@ -59,8 +59,8 @@ void control_on_shutdown(void *context, const struct control_request *request, s
 void control_server_free(struct control_server *server);
 
 /*
- * Appends the reply to one complete request to `out`, as the socket sends it, and sets *stop. It is for the
- * server itself, tests and fuzzers, and does no I/O beyond what the command does.
+ * Runs one complete request, and appends its reply to `out`. Sets *stop to whether the daemon should stop
+ * afterwards. It does not touch the socket, so tests and fuzzers can call it too.
  */
 void control_server_answer(const struct control_server_config *config, const char *bytes, size_t size,
                            struct q_buf *out, bool *stop);

@@ -33,14 +33,21 @@ struct control_tool {
     uint32_t timeout_ms;
 };
 
-/* Reads the shared options and the tool's own (may be NULL); may exit, like options_read. */
+/*
+ * Parses the shared options, and the tool's `own` options if that is not NULL. Like options_read(), it exits
+ * after --help or a usage error.
+ */
 void control_tool_init(struct control_tool *tool, const struct option_row *own, int argc, char **argv);
 
-/* Calls control_ask with these words, "verbose" if wanted, and the cluster if there is one. */
+/*
+ * Sends `words` as a request with control_ask(). Appends "verbose" if wanted, and the cluster's name if set.
+ */
 void control_tool_ask(const struct control_tool *tool, const char *words, bool verbose,
                       struct control_answer *answer);
 
-/* Explains on stderr an answer other than CONTROL_OK; returns the exit status for it. */
+/*
+ * Returns the exit status for an answer. Unless the answer is CONTROL_OK, it also prints the error to stderr.
+ */
 enum tool_exit control_tool_explain(const struct control_tool *tool, const struct control_answer *answer);
 
 /* Flushes stdout, and returns the exit status: `status`, or an error if some of the output was lost. */

@@ -79,8 +79,8 @@ static int run_logged(const struct daemon_program *program, const struct daemon_
         return EXIT_FAILURE;
     }
     /*
-     * SIGUSR2 is meant for the core, but `pkill -USR2 corosync` also hits this daemon. Helper processes
-     * inherit both settings.
+     * Ignore SIGUSR2: it is meant for the core, but `pkill -USR2 corosync` also hits this daemon. Helper
+     * processes inherit both of these dispositions.
      */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);

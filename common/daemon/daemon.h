@@ -36,14 +36,19 @@ struct daemon_options {
 };
 
 /*
- * Calls options_parse with the shared options and their defaults, plus the daemon's `own` options (may be
- * NULL) and settings of -S. The caller presets the two paths and ipc_max_send_size, and zeroes the rest. With
- * a command other than SETTINGS_RUN the rest of the line has not been read.
+ * Parses a daemon's command line with options_parse(). It knows the shared options, the daemon's `own`
+ * options (may be NULL), and the daemon's settings of -S in own_advanced.
+ *
+ * The caller sets the defaults of the two paths and of ipc_max_send_size, and zeroes the other fields. After
+ * -h or -v, the rest of the command line is not read.
  */
 enum q_err daemon_parse(struct daemon_options *options, const struct option_row *own,
                         const struct option_row *own_advanced, int argc, char **argv, struct q_failure *why);
 
-/* Fails with Q_ERR_INVALID unless all three files are set, or none. `prefix` begins the settings' names. */
+/*
+ * Checks that either all three files are set or none, and otherwise returns Q_ERR_INVALID. The error message
+ * puts `prefix` before the name of each setting.
+ */
 enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const char *key_file,
                             const char *ca_file, struct q_failure *why);
 
@@ -55,9 +60,9 @@ struct daemon_program {
 };
 
 /*
- * Carries out the command line: usage, version, or the daemon, in the background unless -f is given. `parsed`
- * and `text` are the outcome of reading the options. The daemon ignores SIGPIPE and SIGUSR2.
- * Returns the exit status.
+ * Does what the command line asks, and returns the exit status. It prints the usage or the version, or runs
+ * the daemon, which goes into the background unless -f was given. `parsed` is the parser's result, and `text`
+ * its error or warning. The daemon ignores SIGPIPE and SIGUSR2.
  */
 int daemon_main(const struct daemon_program *program, const struct daemon_options *options, enum q_err parsed,
                 const char *text);
@@ -69,7 +74,7 @@ struct daemon_handlers {
     void *context;
 };
 
-/* Creates the one event loop of the process. Returns NULL without memory. */
+/* Creates the one event loop of the process. Returns NULL on failure. */
 qb_loop_t *daemon_loop_new(struct daemon_handlers handlers);
 
 /* Lets the parent process exit, since the start has succeeded, and runs the loop until it is stopped. */

@@ -9,7 +9,7 @@
 
 static int completed_fd = -1;
 
-/* The parent waits until the child reports success, or ends. */
+/* Waits until the child reports success or exits, and then ends the parent with a matching status. */
 static _Noreturn void await_child(pid_t child, int fd)
 {
     char word;
@@ -61,7 +61,7 @@ void daemonize_completed(void)
         if (null_fd > 2)
             close(null_fd);
     }
-    /* If the parent has ended there is nothing to report. All our daemons ignore SIGPIPE. */
+    /* Ignore an error, which means that the parent has exited. All our daemons ignore SIGPIPE. */
     (void)TEMP_FAILURE_RETRY(write(completed_fd, "1", 1));
     close(completed_fd);
     completed_fd = -1;

@@ -16,8 +16,8 @@
 enum q_err daemonize_begin(void);
 
 /*
- * Lets the parent exit and redirects descriptors 0, 1 and 2 to the null device. Does nothing without
- * daemonize_begin.
+ * Lets the parent exit and redirects descriptors 0, 1 and 2 to the null device. Does nothing unless
+ * daemonize_begin() was called.
  */
 void daemonize_completed(void);
 

@@ -84,7 +84,7 @@ static bool is_still_at(int fd, const char *path)
            opened.st_ino == present.st_ino;
 }
 
-/* Cleans up after a failed attempt to lock. */
+/* Closes `fd` and returns `err`, for the error paths of pid_lock_take(). */
 static enum q_err close_with(int fd, enum q_err err)
 {
     close(fd);
@@ -150,7 +150,7 @@ void pid_lock_remove(struct pid_lock *lock, struct pid_lock_trace *directory)
     *directory = (struct pid_lock_trace){.pid = -1};
     if (lock->fd < 0)
         return;
-    /* Removed while still locked: nobody else can hold this file at this moment. */
+    /* Remove the file while we still hold the lock, so that it cannot belong to another instance. */
     unlink(lock->path);
     if (stat(dirname(lock->path), &status) == 0)
         take_identity(&status, directory);

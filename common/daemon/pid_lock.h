@@ -14,7 +14,7 @@
 
 #include "common/base/err.h"
 
-/* Identifies a lock file's content: any write, and any re-creation, changes it. */
+/* A fingerprint of a lock file or its directory. It changes whenever the file is written or created again. */
 struct pid_lock_trace {
     bool exists;
     uint64_t device;

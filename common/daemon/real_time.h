@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Gives the calling thread, and those it creates, real-time priority (SCHED_RR). If the system refuses, it
- * uses the highest priority that is allowed. Call it once, at startup.
+ * Gives the calling thread real-time priority (SCHED_RR). If the system refuses, it uses the highest priority
+ * that is allowed. Call it once, at startup.
  */
 #ifndef QUORATE_COMMON_DAEMON_REAL_TIME_H
 #define QUORATE_COMMON_DAEMON_REAL_TIME_H
@@ -21,7 +21,7 @@ struct real_time_params {
 /* Switches to real-time scheduling. If that is denied, logs a warning with the priority used instead. */
 void real_time_request(const struct real_time_params *params);
 
-/* Switches to real-time scheduling, for a process without a log. Returns 0, or errno. */
+/* Switches to real-time scheduling without logging anything. Returns 0, or an errno value. */
 int real_time_set(int priority, bool is_inherited);
 
 /* Moves the process into the root control group. Logs a warning if that fails. */

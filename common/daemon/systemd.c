@@ -43,7 +43,7 @@ void systemd_watchdog_tolerate(uint64_t stall_ms)
 {
     static uint64_t told_ms;
     uint64_t interval_ms = systemd_watchdog_interval_ms();
-    /* A stall can begin just before the next notification is due. */
+    /* Add one interval, because a stall can begin just before the next notification is due. */
     uint64_t limit_ms = interval_ms + MAX(interval_ms, stall_ms);
 
     if (interval_ms == 0 || limit_ms == told_ms)

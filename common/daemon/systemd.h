@@ -16,12 +16,14 @@ void systemd_extend(unsigned s);
 void systemd_watchdog(void);
 
 /*
- * Tells the manager that the loop may be blocked for `stall_ms`. This raises the limit of the unit's
- * WatchdogSec where necessary, but never lowers it. The latest call counts.
+ * Tells systemd that the loop may be blocked for stall_ms. This raises the watchdog's timeout if necessary,
+ * but never sets it below the unit's WatchdogSec. Each call replaces the previous one.
  */
 void systemd_watchdog_tolerate(uint64_t stall_ms);
 
-/* Returns how often to call systemd_watchdog, which is half of what systemd allows; 0: never. */
+/*
+ * Returns how often to call systemd_watchdog(), which is half of WatchdogSec. Returns 0 without a watchdog.
+ */
 uint64_t systemd_watchdog_interval_ms(void);
 
 #endif

@@ -4,8 +4,8 @@
  * logged when it begins and when it ends, however often it is reported in between. The daemon publishes its
  * conditions, and quorate shows each as a finding, whether or not it knows the code.
  *
- * Use a condition for whatever an administrator has to fix, and log_line() for what is over once it has been
- * logged. Like the log, the list belongs to the process, and is for shell code in the main thread.
+ * Use a condition for whatever an administrator has to fix, and log_line() for one-off events. Like the log,
+ * the list belongs to the process, and is for shell code in the main thread.
  */
 #ifndef QUORATE_COMMON_LOG_CONDITION_H
 #define QUORATE_COMMON_LOG_CONDITION_H
@@ -40,7 +40,9 @@ struct condition {
 void condition_set(enum condition_code code, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Ends a condition after that time, unless it is set again. Use it for a problem whose end cannot be seen. */
+/*
+ * Makes a condition end after after_ms, unless it is set again. Use it if a problem's end cannot be detected.
+ */
 void condition_expire(enum condition_code code, uint64_t after_ms);
 
 /* Ends the condition, if it has begun. */
@@ -55,7 +57,10 @@ void condition_clear(enum condition_code code);
 /* Ends the conditions that have expired. Call it about once a second. */
 void conditions_tick(void);
 
-/* Returns a condition, oldest first, or NULL after the last. It is valid until one is set or ends. */
+/*
+ * Returns the condition at `index`, oldest first, or NULL after the last. The pointer is valid until any
+ * condition is set or cleared.
+ */
 const struct condition *condition_at(size_t index);
 
 #endif

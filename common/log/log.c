@@ -29,7 +29,7 @@ const char *const log_subsystem_names[] = {"MAIN",  "SERV",  "CMAP", "CFG",  "CP
 static struct {
     struct log_config config;
     bool open, stderr_is_journal;
-    bool starting; /* the caller of a daemonising start can still see stderr */
+    bool starting; /* log_start_completed() has not been called yet */
     struct log_routes routes;
     struct syslog_socket syslog;
     char host_name[256];
@@ -38,7 +38,7 @@ static struct {
 
 /* ---- lines ---- */
 
-/* If stderr is connected to the journal, JOURNAL_STREAM holds its device and inode numbers. */
+/* Returns whether stderr is the journal. If it is, JOURNAL_STREAM holds its device and inode numbers. */
 static bool stderr_is_journal(void)
 {
     const char *stream = getenv("JOURNAL_STREAM");
@@ -54,7 +54,7 @@ static bool goes_to_stderr(const struct log_route *route, int priority)
 {
     if (!state.config.foreground)
         return state.starting && priority <= LOG_WARNING;
-    /* The journal already gets the line through syslog. */
+    /* If stderr is the journal, skip any line that also goes to syslog, or it would appear twice. */
     return priority <= route->stderr_priority &&
            !(state.stderr_is_journal && priority <= route->syslog_priority);
 }
@@ -105,7 +105,7 @@ void log_line_for(enum log_subsystem subsystem, int priority, const char *format
     va_start(args, format);
     vsnprintf(text + at, TEXT_SIZE, format, args);
     va_end(args);
-    /* Text from a peer or client must not forge a line or control the reader's terminal. */
+    /* Replace control characters, so that text from a peer cannot forge a line or control a terminal. */
     if (config->is_core)
         printable_disarm(text, strlen(text), false);
 

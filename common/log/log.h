@@ -9,11 +9,12 @@
  *   syslog   corosync[9]:   [TOTEM ] text
  *
  * Only the core shows the subsystem and sets routes. The log never waits for syslog (syslog_socket.h), and
- * the core's never waits for a disk or a pipe (writer.h). Lines that peers or clients can cause at will
- * must pass a log_budget.h. libqb's own lines end up here too.
+ * the core's log never waits for a disk or a pipe (writer.h). If peers or clients can trigger a line at will,
+ * limit its rate with log_budget.h. libqb's own lines end up here too.
  *
- * Until the log is opened, and in a daemonising start until log_start_completed, warnings and errors also go
- * to stderr, so that the administrator sees why it fails. Texts are one line, without a newline.
+ * A daemon that forks into the background also writes warnings and errors to stderr until
+ * log_start_completed(), so that the administrator sees why a start fails. Texts are one line, without a
+ * newline.
  */
 #ifndef QUORATE_COMMON_LOG_LOG_H
 #define QUORATE_COMMON_LOG_LOG_H
@@ -23,7 +24,10 @@
 
 #define LOG_PRIORITY_TRACE (LOG_DEBUG + 1)
 
-/* The names are the upstream core's, which logger_subsys in corosync.conf uses. */
+/*
+ * The subsystems have the same names as in upstream's corosync, because logger_subsys in corosync.conf uses
+ * them.
+ */
 enum log_subsystem {
     LOGGING_MAIN,
     LOGGING_SERV,
@@ -72,10 +76,10 @@ void log_close(void);
 /* Sends the lines that the log daemon did not accept when they were written. Call it about once a second. */
 void log_flush(void);
 
-/* Stops writing to stderr, because the caller of a daemonising start is about to exit. */
+/* Ends the startup phase. From now on, a daemon in the background no longer writes to stderr. */
 void log_start_completed(void);
 
-/* Switches debug lines on, or off unless -d was given: for a setting that changes at run time. */
+/* Switches debug lines on or off at run time. If -d was given, they stay on. */
 void log_set_debug(bool on);
 
 /* Replaces all routes with a copy of these. */

@@ -53,7 +53,8 @@ static bool is_connected(struct syslog_socket *log)
 }
 
 /*
- * Tries to send a datagram. Returns true if it was sent or never can be, and false if it should be retried.
+ * Tries to send a datagram. Returns false if it should be retried later. Returns true if it was sent, or was
+ * dropped because it is too large.
  */
 static bool send_datagram(struct syslog_socket *log, const void *bytes, size_t size)
 {

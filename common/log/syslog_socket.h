@@ -35,7 +35,7 @@ void syslog_socket_write(struct syslog_socket *log, int priority, const char *te
 /* Sends as many queued lines as the socket accepts. Returns whether any are left. */
 bool syslog_socket_flush(struct syslog_socket *log);
 
-/* Gives the log daemon up to `wait_ms` to take the remaining lines. Call it at the end of a program. */
+/* Waits up to wait_ms for the log daemon to take the remaining lines. Call it before the program exits. */
 void syslog_socket_drain(struct syslog_socket *log, uint64_t wait_ms);
 
 #endif

@@ -28,7 +28,7 @@ const char *arbiter_data_dir(void)
     if (!is_read) {
         const char *value = getenv(ARBITER_DATA_VARIABLE);
 
-        /* A directory that does not exist keeps its name, for the error messages. */
+        /* If the directory does not exist, keep its name as it was given, for the error messages. */
         if (value != NULL && realpath(value, directory) == NULL)
             snprintf(directory, sizeof(directory), "%s", value);
         is_read = true;

@@ -13,7 +13,10 @@
 #include "common/os/clock.h"
 
 #define OUTPUT_SIZE_MAX ((size_t)16 << 20)
-/* How often to check whether the program has exited. Its children may keep the pipe open beyond that. */
+/*
+ * How often to check whether the program has exited. End of file does not tell us, because its children may
+ * keep the pipe open.
+ */
 #define LOOK_MS 10
 
 static _Noreturn void execute(const struct capture *capture, int input_fd, int output_fd)

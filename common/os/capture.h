@@ -11,7 +11,8 @@
 
 enum capture_mode {
     /*
-     * Collects the output. The program dies with the caller, and what is left of its process group is killed.
+     * Collects the output. The program is killed if the caller dies. After the run, any remaining processes
+     * of its group are killed.
      */
     CAPTURE_OUTPUT,
     /*
@@ -41,8 +42,9 @@ struct capture {
 };
 
 /*
- * Blocks until the program has exited. Q_ERR_AGAIN: the time is up. Q_ERR_INVALID: it printed more than
- * 16 MiB. In both cases its process group is killed. Q_ERR_IO: no process could be started.
+ * Runs the program, and blocks until it has exited. Returns Q_ERR_AGAIN after a timeout, and Q_ERR_INVALID if
+ * it prints more than 16 MiB. In both cases its process group is killed. Returns Q_ERR_IO if no process could
+ * be started.
  */
 enum q_err capture_run(struct capture *capture);
 

@@ -37,7 +37,7 @@ static void write_text(time_t wall_s, int milliseconds, char text[CLOCK_TEXT_SIZ
     }
     if (milliseconds >= 0)
         snprintf(fraction, sizeof(fraction), ".%03d", milliseconds % 1000);
-    /* %z has no colon; the extended form of ISO 8601 needs one. */
+    /* Insert the colon that ISO 8601 needs in the offset, since %z has none. */
     snprintf(text, CLOCK_TEXT_SIZE, "%s%s%.3s:%s", date, fraction, zone, strlen(zone) == 5 ? zone + 3 : "00");
 }
 

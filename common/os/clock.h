@@ -8,8 +8,8 @@
 #include <time.h>
 
 /*
- * Returns milliseconds for deadlines: never goes back, and is comparable between processes of one boot. This
- * is CLOCK_BOOTTIME, because a lease must also run out while the machine is suspended.
+ * Returns the time for deadlines, in milliseconds. It never goes back, and all processes share it until the
+ * next boot. This is CLOCK_BOOTTIME, because a lease must also run out while the machine is suspended.
  */
 uint64_t clock_monotonic_ms(void);
 

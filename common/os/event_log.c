@@ -40,7 +40,8 @@ static struct log services = {EVENT_LOG_SERVICES, EVENT_LOG_SAVED_SERVICES, SERV
 static int lock_fd = -1;
 static enum event_log_role own_role;
 /*
- * The process that has opened lock_fd. Its children inherit none of its locks, and may have closed the file.
+ * The process that opened lock_fd. A forked child must open the file again, because it inherits no locks, and
+ * may have closed the descriptor.
  */
 static pid_t lock_owner;
 static bool may_write_services;
@@ -137,8 +138,8 @@ static void stop_saving(const struct log *log)
 }
 
 /*
- * Writes whole lines under /run, and queues them for the disk. On the disk the newline comes first, so that
- * a line that a power failure has cut short does not spoil the next.
+ * Writes whole lines under /run, and queues them for the disk. In the file on disk, each line starts with its
+ * newline. So if a power failure truncates a line, the next line is still intact.
  */
 static void append_lines(const struct log *log, const struct q_buf *lines)
 {
@@ -235,7 +236,10 @@ static bool is_locked(int byte)
     bool held;
     int fd;
 
-    /* Closing any descriptor of the file would release this process's own locks. */
+    /*
+     * Reuse our descriptor if we have one. Closing a second descriptor would release all our locks on the
+     * file.
+     */
     if (lock_owner == getpid())
         return another_holds(lock_fd, byte);
     fd = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
@@ -278,7 +282,7 @@ bool event_log_has_services_writer(void)
     return may_write_services || is_locked(BYTE_SERVICES_WRITERS);
 }
 
-/* Nobody writes to the lock file, so it keeps the time of its creation. */
+/* Uses the lock file's modification time. Nobody writes to that file, so this is the time of its creation. */
 int64_t event_log_boot_ms(void)
 {
     struct stat st;

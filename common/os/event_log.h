@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The node's event log: what votequorum has notified, and what became of the arbiter's vote. It is how
- * quorate(8) learns of changes that are over before it looks. Whoever is running writes it: the device,
- * and the recorder process of `quorate serve` and `quorate watch`. It is under /run, so writing never waits
- * for a disk; quorate/logic/words/events.h turns it into events.
+ * The node's event log: what votequorum has notified, and what became of the arbiter's vote. From it,
+ * quorate(8) learns of changes that were over before it looked. It is written by the device, and the recorder
+ * process of `quorate serve` and `quorate watch`. It is under /run, so writing never waits for a disk;
+ * quorate/logic/words/events.h turns it into events.
  *
- * So that a fenced node can say why, a thread of each writer also appends its lines to a file on the disk,
- * and flushes them. There each line starts with the result of event_log_boot_ms() and a blank. Readers use
- * that file only for earlier boots, so a disk that is full or hangs costs nothing else. Each file has about
- * 128 KiB at most.
+ * So that a node can explain after a reboot why it was fenced, a thread of each writer also appends its lines
+ * to a file on the disk, and flushes them. There each line starts with the result of event_log_boot_ms() and
+ * a blank. Readers use that file only for earlier boots, so a disk that is full or hangs costs nothing else.
+ * Each file has about 128 KiB at most.
  *
  * Each line starts with the time in milliseconds since 1970:
  *
@@ -21,10 +21,10 @@
  *   TIME exited            the exit of corosync was a clean shutdown
  *   TIME end               the last writer was stopped cleanly
  *
- * Lines are states, so a repeated one is harmless. But two writers that both log a brief loss of quorum,
- * one of them late, would make two losses of it. So only one writer logs notifications: a recorder if there
- * is one, because it also sees what happens while the device restarts or hangs, or else the device. Locks
- * on a second file tell the writers about each other, and end with their process.
+ * Each line describes a state, so a repeated line is harmless. But if two writers logged the same brief loss
+ * of quorum, and one of them was late, it would look like two losses. So only one writer logs notifications:
+ * a recorder if there is one, because it also sees what happens while the device restarts or hangs, or else
+ * the device. Locks on a second file tell the writers about each other, and end with their process.
  *
  * The service log is kept in the same way, but in files of its own and with its own thread, so that hundreds
  * of guests cannot push out a loss of quorum. common/probe/service_log.h describes its lines. Its writer is
@@ -44,7 +44,7 @@
 #define EVENT_LOG_SAVED_DIRECTORY Q_STATEDIR "/quorate"
 #define EVENT_LOG_SAVED EVENT_LOG_SAVED_DIRECTORY "/events"
 #define EVENT_LOG_SAVED_SERVICES EVENT_LOG_SAVED_DIRECTORY "/service-events"
-/* A file that is full gets this suffix, and replaces the previous one. */
+/* A full file is renamed with this suffix, which replaces any older file of that name. */
 #define EVENT_LOG_OLD ".old"
 
 /*

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whole files, read and written at once. All functions block, and return false with errno set. */
+/* Reads and writes whole files. All functions block. On failure they return false, with errno set. */
 #ifndef QUORATE_COMMON_OS_FILE_H
 #define QUORATE_COMMON_OS_FILE_H
 
@@ -10,8 +10,9 @@
 #include "common/base/buf.h"
 
 /*
- * Appends what an open file holds, and closes it. EFBIG: more than `limit` bytes. On success, the bytes are
- * followed by a terminator, which their size does not count. Free the buffer after a failure too.
+ * Appends the contents of an open file to `bytes`, and closes the file. Fails with EFBIG if it has more than
+ * `limit` bytes. On success a NUL follows the contents, but is not counted in bytes->size. Free the buffer
+ * after a failure too.
  */
 bool file_read(int fd, size_t limit, struct q_buf *bytes);
 
@@ -21,7 +22,7 @@ bool file_read_path(const char *path, struct q_buf *bytes);
 /* Writes all the bytes to a descriptor, which stays open. */
 bool file_write_all(int fd, const void *bytes, size_t size);
 
-/* Makes a new file of mode 0600. It never writes to an existing one, which another user may own. */
+/* Writes a new file with mode 0600. An existing file is removed first, because another user may own it. */
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size);
 
 /* Writes like file_write, and flushes. Owner, group and mode are those of `like`, unless that is NULL. */
@@ -38,10 +39,15 @@ bool file_replace(int directory_fd, const char *name, const char *name_new, cons
 bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
                           size_t size);
 
-/* Returns whether root could make a file in this directory. Writes nothing. ENOSPC: the disk is full. */
+/*
+ * Returns whether root could create a file in this directory, without writing anything. If the disk is full,
+ * errno is ENOSPC.
+ */
 bool file_has_room(const char *directory);
 
-/* Returns whether anything is at this path. A mount point counts even if its file system hangs. */
+/*
+ * Returns false only if the path is known not to exist. Any other error, as from a broken mount, gives true.
+ */
 bool file_may_exist(const char *path);
 
 #endif

@@ -166,7 +166,7 @@ void file_writer_free(struct file_writer *writer)
         struct file_writer_tag tag;
 
         if (clock_monotonic_ms() >= until_ms)
-            return; /* the thread still uses the writer, and the process is about to exit */
+            return; /* leak the writer: the thread still uses it, and the process is about to exit */
         if (clock_poll_until(writer->done_fd, POLLIN, until_ms)) {
             (void)finish_job(writer, &tag);
             start_next(writer);

@@ -25,14 +25,14 @@ typedef void (*file_writer_done_fn)(void *context, struct file_writer_tag tag, i
 
 /*
  * Creates a writer for `directory`, which it borrows. Whenever a write finds the directory missing, it is
- * created with mode 0700, if its parent exists. Returns NULL without memory or descriptors.
+ * created with mode 0700, if its parent exists. Returns NULL if memory or descriptors have run out.
  */
 struct file_writer *file_writer_new(qb_loop_t *loop, const char *directory, file_writer_done_fn done,
                                     void *context);
 
 /*
- * Copies its arguments and queues the write. If `bytes` is NULL, the file is removed instead. False without
- * memory: `done` will not be called.
+ * Copies its arguments and queues the write. If `bytes` is NULL, the file is removed instead. Returns false
+ * if memory runs out, and `done` is then not called.
  */
 bool file_writer_replace(struct file_writer *writer, const char *name, const void *bytes, size_t size,
                          struct file_writer_tag tag);

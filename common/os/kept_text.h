@@ -6,7 +6,7 @@
 #ifndef QUORATE_COMMON_OS_KEPT_TEXT_H
 #define QUORATE_COMMON_OS_KEPT_TEXT_H
 
-/* Exits if there is no memory. */
+/* Formats a text that stays valid until kept_text_free_all(). Exits if memory runs out. */
 char *kept_text(const char *format, ...) __attribute__((format(printf, 1, 2), returns_nonnull));
 
 /* Frees all kept texts. Only the parser of options calls this, when it starts on a new command line. */

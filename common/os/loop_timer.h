@@ -32,12 +32,12 @@ struct loop_timer {
 /*
  * Lets this process's timers use CLOCK_MONOTONIC where timerfds lack CLOCK_BOOTTIME (before Linux 3.15).
  * Deadlines remain times of clock_monotonic_ms(). Such a timer is never early, but it stands still while the
- * machine is suspended. Only the arbiter may allow that: its late timer delays a vote, whereas a node's would
- * keep a vote or a ring beyond its end.
+ * machine is suspended. Only the arbiter may allow that. There, a late timer merely delays a vote. On a node,
+ * it would keep a vote or a ring alive for too long.
  */
 void loop_timer_allow_fallback(void);
 
-/* Creates a timer in the loop, which is not set yet. Q_ERR_IO: errno says why. */
+/* Adds a timer to the loop, without setting it. On failure it returns Q_ERR_IO, with errno set. */
 enum q_err loop_timer_open(struct loop_timer *timer, qb_loop_t *loop, enum qb_loop_priority priority,
                            void (*on_due)(void *data), void *data);
 

@@ -16,7 +16,7 @@
 
 /* ---- values ---- */
 
-/* Digits after the third decimal are ignored. */
+/* Parses a decimal fraction, and multiplies it by 1000. Digits after the third decimal place are ignored. */
 static bool parse_permille(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value)
 {
     int whole = (int)strcspn(text, ".");

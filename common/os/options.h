@@ -20,7 +20,10 @@
 #define OPTION_LONG 1000
 
 struct option_row {
-    /* The option's letter. Without a letter it is 0 or, if `select` is used, OPTION_LONG or more. */
+    /*
+     * The option's letter. An option without a letter has 0 here, unless it uses `select`: it then needs a
+     * key of OPTION_LONG or more.
+     */
     int key;
     const char *name; /* the long name, or NULL if there is only a letter */
 
@@ -46,7 +49,10 @@ struct option_row {
     uint64_t min, max;          /* a max of 0 means UINT32_MAX */
     const char *const *choices; /* ends with NULL */
     void *context;
-    /* Completes the error message "'ARGUMENT' EXPECTED". Not used for `json`, or for settings of -S. */
+    /*
+     * The text that follows an invalid argument in the error message, such as "is not a node ID". It is not
+     * used for `json`, or for settings of -S.
+     */
     const char *expected;
     /* This setting of -S is ignored, with a warning. */
     bool is_obsolete;
@@ -60,8 +66,9 @@ struct option_row {
     .permille = (ms), .min = 100, .max = 86400000, .expected = "is not a number of seconds (0.1 to 86400)"
 
 /*
- * Applies the options in order. Q_ERR_INVALID: why says what is wrong; if it is "", getopt has reported an
- * unknown option or a missing argument on stderr. With Q_OK, why is a warning or "".
+ * Applies the options in order. After Q_ERR_INVALID, `why` says what is wrong. If `why` is empty, getopt has
+ * already reported an unknown option or a missing argument on stderr. After Q_OK, `why` is empty or holds a
+ * warning.
  */
 enum q_err options_parse(const struct option_row *rows, int argc, char **argv, struct q_failure *why);
 
@@ -74,7 +81,10 @@ struct option_program {
     bool like_script;  /* report unknown options in the words of the upstream shell scripts */
 };
 
-/* Calls options_parse for a tool. For the help, the version or an error, it prints that and exits. */
+/*
+ * Parses a tool's options like options_parse(). After --help, --version or an error, it prints the matching
+ * text and exits.
+ */
 void options_read(const struct option_program *program, const struct option_row *rows, int argc, char **argv);
 
 #endif

@@ -31,7 +31,10 @@ static enum q_err check_peer(int fd, const char *service, pid_t *pid, struct q_f
 
 enum q_err qb_listener_check(const char *service, struct q_failure *why)
 {
-    /* libqb pads its abstract names with zeros to the full length of the field. */
+    /*
+     * Pass the whole address to connect(), because libqb pads its abstract names with zeros to the full
+     * length.
+     */
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     enum q_err err;
     int fd;

@@ -27,7 +27,7 @@ enum q_err qb_connections_check(const char *service, pid_t *pid, struct q_failur
  * before qb_connections_check can run.
  *
  * Q_ERR_BUSY: the listener does not run as root; `why` identifies it. Q_ERR_CLOSED: there is no listener.
- * Always Q_OK with libqb's force-filesystem-sockets, because libqb does not tell where the sockets are then.
+ * With libqb's force-filesystem-sockets, the result is always Q_OK, because we cannot find the sockets.
  */
 enum q_err qb_listener_check(const char *service, struct q_failure *why);
 

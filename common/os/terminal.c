@@ -44,8 +44,8 @@ void terminal_erase(struct terminal *terminal)
 }
 
 /*
- * Returns how many bytes of a line fit. Colours ("ESC [ ... m") take no column, and each character of UTF-8
- * takes one.
+ * Returns how many bytes of a line fit into `columns`. Colour codes ("ESC [ ... m") take no space, and each
+ * UTF-8 character counts as one column.
  */
 static size_t fitting(const char *line, size_t size, unsigned columns)
 {

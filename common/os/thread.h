@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Auxiliary threads of a daemon whose main thread handles the signals, and whose memory may be locked. */
+/*
+ * Starts a daemon's auxiliary threads. They get small stacks, because the daemon's memory may be locked, and
+ * they leave all signals to the main thread.
+ */
 #ifndef QUORATE_COMMON_OS_THREAD_H
 #define QUORATE_COMMON_OS_THREAD_H
 
 #include <pthread.h>
 #include <stdbool.h>
 
-/* Calls `run` with a small stack, all signals blocked and the caller's priority. False: it failed. */
+/* Starts a thread that calls `run`, with a small stack and all signals blocked. Returns false on failure. */
 bool thread_start(pthread_t *thread, void *(*run)(void *), void *argument);
 
 #endif

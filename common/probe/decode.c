@@ -62,7 +62,8 @@ static bool add_node(json_t *json, struct decoder *decoder)
 }
 
 /*
- * Returns a node's bit. A remote node gets a spare bit by its name, so that it keeps the bit in each answer.
+ * Returns a node's bit in the masks of a summary. A remote node gets a spare bit, chosen by a hash of its
+ * name, so that it has the same bit in each answer.
  */
 static uint64_t bit_of(const struct services_report *report, const char *name)
 {
@@ -157,7 +158,10 @@ static bool add_issue(json_t *json, struct decoder *decoder)
     return true;
 }
 
-/* Adds a service whose state is unknown. Overflow is ignored, since an error would discard the weight too. */
+/*
+ * Adds a service whose state is unknown. If there are too many services, it is skipped, because an error
+ * would discard the whole report, including the node's weight.
+ */
 static bool add_unseen(json_t *json, struct decoder *decoder)
 {
     if (json_is_string(json))
@@ -233,7 +237,10 @@ static const char *read_lists(json_t *root, struct decoder *decoder)
     return NULL;
 }
 
-/* Reads the configured names. Overflow is ignored, since an error would discard the node's weight too. */
+/*
+ * Reads the configured names. Names beyond SERVICES_MAX are skipped, because an error would discard the whole
+ * report, including the node's weight.
+ */
 static bool read_configured(json_t *object, struct services_report *report)
 {
     const char *name;
@@ -334,7 +341,7 @@ void services_decode(const void *text, size_t size, struct services_report *repo
     struct decoder decoder = {report, json_object()};
     const char *invalid;
 
-    /* Clear only the fields before the lists, which are large and mostly unused, to save memory pages. */
+    /* Do not clear the lists. They are large and mostly unused, and untouched pages cost no memory. */
     memset(report, 0, offsetof(struct services_report, nodes));
     invalid = read_report(root, &decoder);
     json_decref(decoder.indices);

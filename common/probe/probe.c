@@ -18,7 +18,8 @@
 #include "common/probe/tracker.h"
 
 /*
- * The pause is this multiple of the probe's CPU time, with a margin for the daemons that the probe queries.
+ * The pause between runs is this multiple of the probe's CPU time. The factor is high because the daemons
+ * that the probe queries use CPU time too.
  */
 #define PAUSE_FACTOR 200
 #define PAUSE_MS_MAX 60000
@@ -66,7 +67,10 @@ static void describe_failure(struct capture *run, enum q_err err)
     text_append(out, ".\"}");
 }
 
-/* Saves the answer for other processes. If this fails, they run the probe themselves. */
+/*
+ * Saves the answer and the tracker's record for other processes. If this fails, they run the probe
+ * themselves.
+ */
 static void remember(const struct q_buf *answer, const json_t *record, struct header header)
 {
     char temporary[sizeof(RECENT) + 16], *text = json_dumps(record, JSON_COMPACT);
@@ -127,8 +131,8 @@ bool services_probe_recall(struct services_report *report)
 
 /*
  * Decodes what the probe has just printed, or why it has failed. Returns the tracker's next record. The
- * answer is dated at the probe's start, or a slow probe would make a service seem to have run for longer than
- * was observed.
+ * answer is dated at the probe's start. Otherwise a slow probe would make a service seem to have run for
+ * longer than was observed.
  */
 static json_t *take_answer(struct capture *run, enum q_err err, uint64_t start_ms,
                            struct services_report *report)

@@ -22,7 +22,8 @@
 /*
  * Runs the probe. Blocks for up to `timeout_ms`, or until `cancel_fd` (-1 for none) is hung up, and then
  * kills all processes of the probe. If a timeout below SERVICES_PROBE_TIMEOUT_MS expires, a recent saved
- * answer is used instead. Returns the milliseconds to pause before the next run, which limits the CPU load.
+ * answer is used instead. Returns how many milliseconds the caller should pause before the next run, to limit
+ * the CPU load.
  */
 uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_report *report);
 
@@ -42,7 +43,7 @@ bool services_probe_recall(struct services_report *report);
  */
 void services_record(enum event_log_role role, const struct services_report *report, bool quorate);
 
-/* Decodes the probe's output. If that is not valid, the report has only a problem. */
+/* Decodes the probe's output. If the output is invalid, the report is empty except for report->problem. */
 void services_decode(const void *text, size_t size, struct services_report *report);
 
 #endif

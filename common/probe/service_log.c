@@ -7,10 +7,14 @@
 
 #include "common/base/text.h"
 
-/* A writer that has had no answer for this long was stalled. The probe pauses for a minute at most. */
+/*
+ * After this long without an answer, the writer must have stalled, and the log starts over with "begin". The
+ * normal pause between probes is a minute at most.
+ */
 #define STALL_MS 90000
 /*
- * During an outage, log one failure a minute at most, or a restart loop would evict the outage's first lines.
+ * During an outage, at most one failure is logged per minute. Otherwise a restart loop would push the
+ * outage's first lines out of the log.
  */
 #define FAILURE_PAUSE_S 60
 #define FIELDS_SIZE (2 * SERVICES_TEXT_SIZE)

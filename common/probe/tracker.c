@@ -29,7 +29,10 @@
 #define PENDING_MS (SERVICES_PENDING_S * INT64_C(1000))
 /* The time allowed for a monitor operation to run, and for its result to reach every node. */
 #define MONITOR_MARGIN_S 10
-/* The first monitor normally follows the start at once, but another service's slow action can delay it. */
+/*
+ * The interval to assume while an instance's monitor has not run yet. The first monitor normally follows the
+ * start at once, but another service's slow action can delay it.
+ */
 #define FIRST_MONITOR_S 60
 #define FAILURE_TIMES_MAX (2 * SERVICES_NODES_MAX)
 
@@ -38,7 +41,10 @@ struct notes {
     json_t *entry, *next_instances;
     /* The longest monitor_s of the service's instances. */
     uint32_t monitor_s;
-    /* The latest failure that the manager lists, and the latest that this step is the first to see. */
+    /*
+     * latest_failure is the newest failure that the manager lists. new_failure is the newest failure that no
+     * earlier step has seen. Either may be NULL.
+     */
     const struct service_failure *latest_failure, *new_failure;
     int64_t new_failure_ms;
     /* The masks of the nodes with a new failure, and with a failure in the last two minutes. */
@@ -55,7 +61,7 @@ struct step {
     /* An array that is indexed like report->summaries. */
     struct notes *notes;
     int64_t now_ms, wall_s;
-    /* Since when a service that is pending for the first time in this answer has been waiting. */
+    /* The start of the wait for any service that is pending for the first time in this answer. */
     int64_t pending_ms;
     bool awaits_fencing;
 };
@@ -115,7 +121,10 @@ static void end_series_of_failures(json_t *entry)
 
 /* ---- failures ---- */
 
-/* Remembers the failure, and returns whether it was known. A failure may vanish from the list, and return. */
+/*
+ * Remembers the failure, and returns whether it was already known. Old failures are kept too, because a
+ * failure may vanish from the manager's list and then reappear.
+ */
 static bool remember_failure(json_t *entry, const struct service_failure *failure)
 {
     json_t *times = child(entry, "failure_times");
@@ -123,7 +132,10 @@ static bool remember_failure(json_t *entry, const struct service_failure *failur
     bool was_known;
 
     snprintf(key, sizeof(key), "%" PRId64, failure->time);
-    /* Objects keep their order, so the first key is the one that has not been listed for the longest time. */
+    /*
+     * Delete the key and add it again, which moves it to the end. The first key is then the failure that was
+     * listed least recently, and is dropped if there are too many.
+     */
     was_known = json_object_del(times, key) == 0;
     set_flag(times, key);
     if (json_object_size(times) > FAILURE_TIMES_MAX)
@@ -144,7 +156,10 @@ static void note_failure(struct step *step, const struct service_failure *failur
         notes->suspect_nodes |= failure->node_bit;
     if (remember_failure(notes->entry, failure) && !is_simultaneous)
         return;
-    /* The failure is younger than the last answer that lacked it, whatever the other node's clock says. */
+    /*
+     * Limit the age, in case the other node's clock is wrong. The previous answer did not list this failure,
+     * so it must have happened since.
+     */
     if (has(step->record, "current_ms"))
         age_ms = MIN(age_ms, step->now_ms - get(step->record, "current_ms", 0));
     if (is_running && age_ms > PENDING_MS + notes->monitor_s * INT64_C(1000))
@@ -152,7 +167,10 @@ static void note_failure(struct step *step, const struct service_failure *failur
     notes->failed_nodes |= failure->node_bit;
     if (notes->new_failure == NULL || failure->time > notes->new_failure->time) {
         notes->new_failure = failure;
-        /* An old failure may have been followed by a good run, so a series of failures starts only now. */
+        /*
+         * Count an old failure as if it had happened now. The service may have run well since then, so a
+         * series of failures must not start that early.
+         */
         notes->new_failure_ms = age_ms < PENDING_MS ? step->now_ms - age_ms : step->now_ms;
     }
 }
@@ -183,7 +201,10 @@ static int64_t time_to_prove_ms(const json_t *entry, const struct service *insta
     return (interval_s + get(entry, "hang_s", 0) + MONITOR_MARGIN_S) * 1000;
 }
 
-/* Decides whether an instance that the manager calls running is proven. */
+/*
+ * Checks an instance that the manager reports as running. It becomes INSTANCE_UNPROVEN if it has not run for
+ * long enough since a failure (rule 1 in tracker.h).
+ */
 static void follow_running_instance(struct step *step, struct service *instance)
 {
     const struct service_summary *service = &step->report->summaries[instance->summary];
@@ -237,7 +258,7 @@ static void add_issue(struct services_report *report, uint32_t index, enum servi
     report->summaries[index].issue = report->issue_count++;
 }
 
-/* Gives an issue to a service that the manager calls running, but that is unproven. */
+/* Adds an issue for a service that the manager reports as running, but that is not yet known to work. */
 static void add_unproven_issue(struct step *step, uint32_t index)
 {
     const struct notes *notes = &step->notes[index];
@@ -272,7 +293,10 @@ static void follow_issue(struct step *step, struct service *issue)
     issue->pending_s = MAX(issue->pending_s, (uint32_t)((step->now_ms - since_ms) / 1000));
 }
 
-/* Ends a series of failures if the service may have been proven while nobody was looking. */
+/*
+ * Notes when the service's state was last known. A long gap ends a series of failures, because the service
+ * may have worked in the meantime.
+ */
 static void note_observation(const struct step *step, const struct service_summary *service,
                              const struct notes *notes)
 {
@@ -301,7 +325,7 @@ static void follow_service(struct step *step, uint32_t index)
 
     json_object_set_new(notes->entry, "instances", notes->next_instances);
     note_observation(step, service, notes);
-    /* A custom probe may list a failed instance, and no issue. */
+    /* Add an issue if no instance runs. A custom probe may list a failed instance without an issue. */
     if (service->issue == SERVICES_NO_INDEX && !service->is_disabled && has_only_inactive_instances(service))
         add_issue(step->report, index, CAUSE_STARTING, step->report->node_count);
     if (notes->new_failure != NULL && !notes->has_survivor)
@@ -312,7 +336,7 @@ static void follow_service(struct step *step, uint32_t index)
     if (service->issue != SERVICES_NO_INDEX) {
         follow_issue(step, &step->report->issues[service->issue]);
     } else if ((service->nodes[INSTANCE_RUNNING] & ~service->nodes[INSTANCE_UNPROVEN]) != 0) {
-        /* On at least one node, every part of the service is proven. */
+        /* On at least one node, every part of the service is known to work. So forget its failures. */
         json_object_del(notes->entry, "failed_on");
         json_object_del(notes->entry, "hang_s");
         end_series_of_failures(notes->entry);
@@ -324,7 +348,10 @@ static void follow_service(struct step *step, uint32_t index)
     service->keeps_failing = has(notes->entry, "keeps_failing");
 }
 
-/* Times a start or promotion from when it is first seen. An attempt on another node gets no new deadline. */
+/*
+ * Tracks the deadline of a start or promotion, counted from when the operation is first seen. Another
+ * attempt, even on another node, does not get a new deadline.
+ */
 static void follow_operation(struct step *step, const struct service *instance)
 {
     struct notes *notes = &step->notes[instance->summary];
@@ -367,7 +394,10 @@ static void count_wait(struct step *step, uint32_t index)
     set(child(entry, "waits"), name, get(json_object_get(entry, "waits"), name, 0) + step->now_ms - since_ms);
 }
 
-/* Copies the longest of the service's waits that are not forfeited into the report. */
+/*
+ * Copies the service's longest waits into the report. Waits for an operation that has failed or timed out are
+ * left out (rule 4 in tracker.h).
+ */
 static void report_waits(struct step *step, uint32_t index)
 {
     struct service_summary *service = &step->report->summaries[index];
@@ -404,8 +434,9 @@ static int64_t start_of_wait(const json_t *entries, const char *manager, int64_t
 }
 
 /*
- * Finds or adds the entry of each service, and returns a new object of all entries to keep. A manager that is
- * stopped or starting lists no services, but their failures must not be forgotten.
+ * Finds or adds the entry of each service, and returns a new object of all entries to keep. While the manager
+ * is stopped or starting, it lists no services. Their entries are then kept too, so that their failures are
+ * not forgotten.
  */
 static json_t *find_entries(struct step *step, json_t *entries)
 {
@@ -460,14 +491,17 @@ static void apply_rules(struct step *step)
 
 void tracker_step(json_t *record, struct services_report *report, uint64_t answered_ms, int64_t wall_s)
 {
-    /* Another process may have recorded a later answer while this one's probe was running. */
+    /*
+     * Never let the time go back. Another process may have recorded a later answer while our probe was
+     * running.
+     */
     struct step step = {.report = report,
                         .record = record,
                         .wall_s = wall_s,
                         .now_ms = MAX((int64_t)answered_ms, get(record, "answered_ms", 0))};
     json_t *entries = child(record, "services");
 
-    /* A probe that has failed says nothing about the services. */
+    /* If the probe has failed, leave the record alone: the answer says nothing about the services. */
     if (report->problem[0] != '\0' && !report->is_stopped)
         return;
     step.notes = calloc(report->summary_count + 1, sizeof(*step.notes));

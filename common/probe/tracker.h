@@ -2,19 +2,21 @@
 /*
  * Follows the services from one answer of the probe to the next. Does no I/O.
  *
- * A probe sees only one moment, and at nearly any moment Pacemaker lists a service that dies after each start
- * as started. It also forgets failures, after a cleanup, a restart or the failure-timeout. So whoever runs
- * the probe keeps a record of its own, and applies these rules:
+ * A probe sees only one moment, and Pacemaker nearly always shows a service as started even if it dies after
+ * each start. Pacemaker also forgets failures, after a cleanup, a restart or the failure-timeout. So whoever
+ * runs the probe keeps a record of its own, and applies these rules:
  *
- * 1. A service that has failed is unproven, wherever it starts next, until an instance has outlived the
- *    shortest monitor interval of its role. The failure of a replica, or of one instance of a clone, leaves
- *    only that instance unproven. If the service has hung, it must outlive the monitor's timeout as well.
+ * 1. A service that has failed is *unproven*, which means not yet known to work, wherever it starts next. It
+ *    is *proven* once an instance has run for longer than the shortest monitor interval of its role. The
+ *    failure of a replica, or of one instance of a clone, leaves only that instance unproven. If the service
+ *    has hung, it must outlive the monitor's timeout as well.
  * 2. A service keeps failing if it fails again SERVICES_PENDING_S or more after its first failure, without
  *    having been proven in between. A long time in which nobody has seen the service ends such a series.
  * 3. A service is pending for as long as it does not run. The time in which an unproven instance runs does
  *    not count, so a good recovery is no outage, however long the interval.
  * 4. The time that a pending service spends waiting for a start or promotion is noted, so that the
- *    administrator can accept it. That time is forfeited if the operation fails or exceeds its timeout.
+ *    administrator can accept it. That time is *forfeited*, and can no longer be accepted, if the operation
+ *    fails or exceeds its timeout.
  */
 #ifndef QUORATE_COMMON_PROBE_TRACKER_H
 #define QUORATE_COMMON_PROBE_TRACKER_H
@@ -24,9 +26,10 @@
 #include "common/base/services_report.h"
 
 /*
- * Updates `record`, which is an empty object at first, and adds what it knows to the freshly decoded report.
- * `answered_ms` is the monotonic time of the answer, and `wall_s` the same time in seconds since 1970.
- * Repeating a step with the same answer and times gives the same report.
+ * Updates `record` from a freshly decoded report, and corrects the report with what earlier answers have
+ * shown. For the first call, `record` is an empty object. `answered_ms` is the monotonic time of the answer,
+ * and `wall_s` the same time in seconds since 1970. Repeating a step with the same answer and times gives the
+ * same report.
  */
 void tracker_step(json_t *record, struct services_report *report, uint64_t answered_ms, int64_t wall_s);
 

@@ -44,7 +44,10 @@ bool tls_bare_ca_excuses(X509_STORE_CTX *context)
     int depth = X509_STORE_CTX_get_error_depth(context);
     X509 *top;
 
-    /* OpenSSL objects twice: that the issuer is not a CA, and that it is therefore not a CA for TLS. */
+    /*
+     * A bare CA causes these two errors: OpenSSL finds that it is not a CA, and so is not valid for TLS
+     * either.
+     */
     if (code != X509_V_ERR_INVALID_CA && code != X509_V_ERR_INVALID_PURPOSE)
         return false;
     if (depth == 0 || depth != sk_X509_num(chain) - 1)

@@ -20,7 +20,7 @@
 /* Returns whether `cert` is self-signed, and has no extension that says what it may be used for. */
 bool tls_ca_is_bare(X509 *cert);
 
-/* Returns whether a verify callback may ignore the current error, which only says that the CA is bare. */
+/* Returns whether the current verification error only says that a trusted CA is bare, and may be ignored. */
 bool tls_bare_ca_excuses(X509_STORE_CTX *context);
 
 #endif

@@ -20,13 +20,13 @@
 /* The most a TLS record can carry. */
 #define RECORD_SIZE_MAX 16384
 
-/* By how many the peer's records without data, such as key updates, may outnumber its data records. */
+/* A peer may send this many more control records, such as key updates, than data records. */
 #define IDLE_RECORDS_MAX 32
 
 /*
- * Limits on the socket reads per call, and on the calls per handshake that use them all up. OpenSSL would
- * otherwise read all that has arrived, and a ClientHello in one-byte records would block the loop for a tenth
- * of a second.
+ * One call may read from the socket READS_PER_CALL times, and a handshake fails if more than
+ * HANDSHAKE_CUTS_MAX calls reach that limit. Otherwise OpenSSL would read all that has arrived, and a
+ * ClientHello in one-byte records would block the loop for a tenth of a second.
  */
 #define READS_PER_CALL 64
 #define HANDSHAKE_CUTS_MAX 300
@@ -326,7 +326,7 @@ enum q_err tls_channel_read(struct tls_channel *ch, void *buf, size_t size, size
         }
         err = sort_out(ch, result);
     } while (err == Q_OK);
-    /* OpenSSL has to write before it can read on, but writing has failed for good. */
+    /* Give up if OpenSSL has to write before it can read on, but the socket can no longer be written. */
     if (err == Q_ERR_AGAIN && ch->want == TLS_WANT_WRITE && ch->send_broken)
         return die_of_socket(ch, EPIPE);
     return err;

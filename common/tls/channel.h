@@ -8,11 +8,11 @@
  * than Q_ERR_AGAIN only tls_channel_error, _end, _shutdown and _fini make sense; other calls repeat the
  * error.
  *
- * Readiness. Q_ERR_AGAIN comes with tls_channel_want, the direction to wait for; a read may want
- * writing and the reverse. Decrypted bytes may be waiting inside the channel while the socket is silent:
- * read until Q_ERR_AGAIN, or come back on your own while tls_channel_pending says so. The loop must be level
- * triggered, since a call that has done enough for one peer ends with Q_ERR_AGAIN although the socket has
- * more. No call raises SIGPIPE. The OpenSSL error queue is left empty.
+ * After Q_ERR_AGAIN, tls_channel_want() says what to wait for. A read may need a writable socket, and a write
+ * a readable one. Decrypted bytes may be waiting inside the channel while the socket is silent: read until
+ * Q_ERR_AGAIN, or keep reading while tls_channel_pending() is true. The loop must be level triggered, since a
+ * call that has reached its limit of reads returns Q_ERR_AGAIN even if the socket has more data. No call
+ * raises SIGPIPE. The OpenSSL error queue is left empty.
  */
 #ifndef QUORATE_COMMON_TLS_CHANNEL_H
 #define QUORATE_COMMON_TLS_CHANNEL_H
@@ -46,7 +46,7 @@ enum tls_end {
     TLS_END_CLEAN,  /* TLS close_notify, or in plain text the end of the stream */
     TLS_END_EOF,    /* the stream ended without close_notify (usual for peers that just exit) */
     TLS_END_RESET,  /* connection reset, broken pipe, timed out, host unreachable */
-    TLS_END_REFUSED /* TLS failed: not TLS, no common version, certificate refused by a side, garbage */
+    TLS_END_REFUSED /* TLS failed: bad data, no common version, or a certificate was refused */
 };
 
 /* The fields are private to the channel's code. The struct is public only so that it can be embedded. */
@@ -63,7 +63,7 @@ struct tls_channel {
     bool not_tls;         /* the first byte was not TLS */
     uint8_t alert_in;     /* the alert received, or TLS_ALERT_NONE */
     uint8_t alert_out;    /* the alert sent, or TLS_ALERT_NONE */
-    uint8_t idle_records; /* the peer's excess of control records over data records */
+    uint8_t idle_records; /* control records received, minus data records; never below 0 */
     uint8_t reads_left;   /* how many more socket reads the current call may do */
     bool cut_short;       /* the current call ended because reads_left reached 0 */
     uint16_t cut_count;   /* how many calls were cut short during the handshake */
@@ -80,37 +80,44 @@ struct tls_channel {
 void tls_channel_init(struct tls_channel *ch, int fd);
 
 /*
- * Switches to TLS in the role of creds; takes its own reference. Everything written before must have been
- * flushed, and nothing that belongs to the handshake may have been read: the next byte on the socket, in both
- * directions, is the handshake's. Does no I/O: call tls_channel_handshake right after it, since a server may
- * have the ClientHello in its socket already, and a client has to send one.
- * Once per channel. Q_ERR_NO_MEMORY.
+ * Switches the channel to TLS, as a server or a client according to `creds`, and takes a reference to
+ * `creds`. Call it at most once. It can fail with Q_ERR_NO_MEMORY.
+ *
+ * The next byte in each direction must be the start of the handshake. So flush all plain-text output first,
+ * and read no part of the handshake. This function does no I/O. Call tls_channel_handshake() right after it:
+ * a client has to send its ClientHello, and a server may already have received one.
  */
 enum q_err tls_channel_start(struct tls_channel *ch, struct tls_credentials *creds);
 
 /*
- * Continues the handshake. Q_OK: complete, certificate checked, tls_channel_peer is set if the peer showed
- * one, and application data may be waiting already: try to read at once. Q_ERR_AGAIN: see tls_channel_want.
- * Q_ERR_INVALID: TLS failed (plain text, version, certificate, name...); an alert has been sent where
- * possible. Q_ERR_CLOSED: the peer went away. Q_ERR_IO.
+ * Continues the handshake. The results are:
+ *  - Q_OK: the handshake is complete, and any certificate has been checked (see tls_channel_peer). Read at
+ *    once, because application data may already be waiting.
+ *  - Q_ERR_AGAIN: wait as tls_channel_want() says, and call again.
+ *  - Q_ERR_INVALID: TLS has failed, for example because of a certificate. An alert was sent if possible.
+ *  - Q_ERR_CLOSED: the peer has disconnected.
+ *  - Q_ERR_IO: there was a local error.
  */
 enum q_err tls_channel_handshake(struct tls_channel *ch);
 
 /*
- * Reads up to size (> 0) bytes; *count > 0 with Q_OK, 0 otherwise. Q_ERR_AGAIN; Q_ERR_CLOSED: the peer ended
- * the stream or reset it, tls_channel_end says how; Q_ERR_INVALID: it broke TLS; Q_ERR_IO.
- * Not to be called between start and the success of handshake.
+ * Reads up to `size` bytes, which must be above 0. Do not call it during the handshake. *count is above 0
+ * after Q_OK, and 0 otherwise. The errors are:
+ *  - Q_ERR_AGAIN: wait as tls_channel_want() says.
+ *  - Q_ERR_CLOSED: the peer has closed or reset the connection; tls_channel_end() says which.
+ *  - Q_ERR_INVALID: the peer has violated TLS, or sent an alert.
+ *  - Q_ERR_IO: there was a local error.
  */
 enum q_err tls_channel_read(struct tls_channel *ch, void *buf, size_t size, size_t *count);
 
 /*
- * Writes up to size (> 0) bytes; Q_OK with *count > 0 if any has been taken over, possibly fewer than size.
- * After Q_ERR_AGAIN the next write must begin with the same bytes, of which more may follow; that holds by
- * itself when the caller keeps a queue and removes only what *count covered.
+ * Writes up to `size` bytes, which must be above 0. After Q_OK, *count says how many were accepted, which is
+ * at least 1. After Q_ERR_AGAIN, the next write must begin with the same bytes, but may be longer. A caller
+ * meets that rule if it keeps a queue, and removes only *count bytes from it.
  */
 enum q_err tls_channel_write(struct tls_channel *ch, const void *buf, size_t size, size_t *count);
 
-/* Returns whether a read can give bytes although the socket may be silent. */
+/* Returns whether decrypted bytes are waiting in the channel. Polling the socket would not report them. */
 bool tls_channel_pending(const struct tls_channel *ch);
 
 /* Returns the direction to wait for after Q_ERR_AGAIN. */
@@ -120,25 +127,28 @@ enum tls_channel_state tls_channel_state(const struct tls_channel *ch);
 
 enum tls_end tls_channel_end(const struct tls_channel *ch);
 
-/* Returns whether it failed because a side did not accept the other's certificate, or the lack of one. */
+/* Returns whether the channel has failed because either side's certificate was refused or missing. */
 bool tls_channel_disputed(const struct tls_channel *ch);
 
 /* Classifies why a client's channel has failed. Returns OBSTACLE_UNKNOWN as long as the channel works. */
 enum obstacle tls_channel_obstacle(const struct tls_channel *ch);
 
 /*
- * Returns why the channel ended or failed: a phrase like "TLS handshake failed: the peer's certificate
- * CN=alpha: certificate has expired"; "" as long as it works. Lives until fini.
+ * Returns why the channel has ended or failed, or "" while it works. An example is "TLS handshake failed: the
+ * peer's certificate CN=alpha: certificate has expired". The text is valid until tls_channel_fini().
  */
 const char *tls_channel_error(const struct tls_channel *ch);
 
-/* Returns names and validity of the peer's certificate; NULL before the handshake or if it showed none. */
+/*
+ * Returns the names and dates in the peer's certificate. Returns NULL before the handshake is complete, or if
+ * the peer sent no certificate.
+ */
 const struct tls_peer_names *tls_channel_peer(const struct tls_channel *ch);
 
 /* Returns "TLSv1.3" or "TLSv1.2" after a successful handshake, even if the channel has ended; else "". */
 const char *tls_channel_version(const struct tls_channel *ch);
 
-/* Shuts down cleanly (close_notify) as far as the socket takes it right now. Never blocks, never fails. */
+/* Sends close_notify, if the socket accepts it right now. This never blocks, and errors are ignored. */
 void tls_channel_shutdown(struct tls_channel *ch);
 
 /* Frees everything but the descriptor. It may be called in any state after init, and more than once. */

@@ -11,9 +11,11 @@
 #include "common/tls/channel.h"
 
 /*
- * Creates the BIO that OpenSSL reads from and writes to in place of ch's socket. It sends without SIGPIPE,
- * notes on the channel why the socket gave nothing (would block, end, error), and looks at the first byte
- * after STARTTLS. ch outlives it. NULL: no memory.
+ * Creates the BIO through which OpenSSL uses the channel's socket, or returns NULL if memory runs out. The
+ * channel must outlive the BIO.
+ *
+ * Unlike OpenSSL's socket BIO, it never raises SIGPIPE. It records in the channel whether the socket would
+ * block, has ended or has failed. It also checks that the first byte after STARTTLS begins a TLS handshake.
  */
 BIO *tls_bio_new(struct tls_channel *ch);
 

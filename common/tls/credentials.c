@@ -12,7 +12,7 @@
 #include "common/tls/peer_names.h"
 #include "common/tls/vetting.h"
 
-/* Forward secret, authenticated encryption only; every client since NSS 3.16 has these. */
+/* Only ciphers with forward secrecy and authenticated encryption. Every client since NSS 3.16 has some. */
 #define CIPHERS_TLS12 "ECDHE+AESGCM:ECDHE+CHACHA20"
 
 /* --- Building the TLS context ------------------------------------------------------------------- */
@@ -25,7 +25,8 @@ static bool set_own_certificate(SSL_CTX *ctx, const struct tls_material *m)
     for (int i = 0; i < sk_X509_num(m->chain); i++) {
         X509 *ca = sk_X509_value(m->chain, i);
 
-        if (X509_self_signed(ca, 0) == 1) /* a root is of no use to peers: they trust their own copy */
+        /* Do not send a root CA. Peers trust only their own copy of it. */
+        if (X509_self_signed(ca, 0) == 1)
             continue;
         if (SSL_CTX_add1_chain_cert(ctx, ca) != 1)
             return false;
@@ -45,7 +46,7 @@ static bool set_trusted(SSL_CTX *ctx, const struct tls_material *m, enum tls_rol
 
         if (X509_STORE_add_cert(store, ca) != 1)
             return false;
-        /* NSS clients choose their certificate by these names. */
+        /* Send the CAs' names to clients, because NSS clients choose their certificate by those names. */
         if (role == TLS_ROLE_SERVER && SSL_CTX_add_client_CA(ctx, ca) != 1)
             return false;
     }
@@ -59,8 +60,8 @@ static SSL_CTX *new_ctx(const struct tls_material *m, enum tls_role role)
     if (ctx == NULL)
         return NULL;
     /*
-     * No tickets and no cache: a client reconnects so rarely that remembering its session would cost
-     * more memory than it saves time. The chain to send is set by us instead of searched per handshake.
+     * Disable session tickets and the session cache. Clients reconnect so rarely that resumption is not worth
+     * the memory. Also keep OpenSSL from building our chain in each handshake, since we set it once.
      */
     SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION |
                                  SSL_OP_CIPHER_SERVER_PREFERENCE);

@@ -73,15 +73,15 @@ struct tls_facts {
 struct tls_credentials;
 
 /*
- * Loads credentials from src for role into *out (one reference, to be given back with tls_credentials_unref).
- * On failure *out is NULL and why holds one or more full sentences: what is wrong (file, nickname, reason)
- * and what to do.
- *
- * Q_ERR_EXPIRED: the local certificate has expired; *out is set nevertheless if src->allow_expired, and why
- * then is the warning to log.
- * Q_ERR_NOT_FOUND: file, database, nickname or key is missing. Q_ERR_ACCESS: not permitted to read, or wrong
- * password. Q_ERR_INVALID: content unusable (key does not match, not PEM, no trusted CA).
- * Q_ERR_IO, Q_ERR_NO_MEMORY. Takes milliseconds of file and CPU time; blocks.
+ * Loads credentials from `src` into *out, which the caller releases with tls_credentials_unref(). This blocks
+ * for some milliseconds. On failure, *out is NULL, and `why` says in full sentences what is wrong and what to
+ * do. The errors are:
+ *  - Q_ERR_EXPIRED: our own certificate has expired. With src->allow_expired, *out is set anyway, and `why`
+ *    is a warning to log.
+ *  - Q_ERR_NOT_FOUND: a file, the database, the nickname or the key is missing.
+ *  - Q_ERR_ACCESS: a file may not be read, or the password is wrong.
+ *  - Q_ERR_INVALID: the contents are unusable, for example because the key does not match.
+ *  - Q_ERR_IO and Q_ERR_NO_MEMORY.
  */
 enum q_err tls_credentials_load(const struct tls_credentials_source *src, enum tls_role role,
                                 struct tls_credentials **out, struct q_failure *why);
@@ -95,7 +95,7 @@ void tls_credentials_unref(struct tls_credentials *creds);
 /* Returns details of the certificates, for status and log. They are valid as long as `creds` is. */
 const struct tls_facts *tls_credentials_facts(const struct tls_credentials *creds);
 
-/* Returns whether the own certificate or a CA's is not yet valid; then `text` is the warning to show. */
+/* Returns whether our own certificate, or a CA's, is not valid yet. If so, it writes a warning to `text`. */
 bool tls_facts_clock_warning(const struct tls_facts *facts, time_t now, char text[EXPIRY_CLOCK_WARNING_SIZE]);
 
 #endif

@@ -45,7 +45,10 @@ static enum q_err open_file(const char *path, const char *kind, BIO **bio, struc
     return Q_OK;
 }
 
-/* Returns whether the error queue says just that the file has no (further) PEM block. Empties it if so. */
+/*
+ * Returns whether OpenSSL's last error only means that the file has no more PEM blocks. If so, it clears the
+ * error queue.
+ */
 static bool no_more_blocks(void)
 {
     unsigned long code = ERR_peek_last_error();

@@ -23,26 +23,29 @@ enum expiry_state {
     EXPIRY_EXPIRED
 };
 
-/* Enough for every text of expiry_text. */
+/* The size of a buffer that holds any text from expiry_text(). */
 #define EXPIRY_TEXT_SIZE 80
 
 enum expiry_state expiry_check(time_t not_before, time_t not_after, time_t now);
 
-/* Returns whole days from now to not_after, rounded down; negative after it (-1: less than a day ago). */
+/*
+ * Returns the whole days from `now` to not_after, rounded down. So it is -1 during the first day after
+ * expiry.
+ */
 long long expiry_days_left(time_t not_after, time_t now);
 
 /*
- * Writes "expires 2026-12-01 (9 days left)", "expired 2026-11-20 (2 days ago)", "not valid before 2026-12-24
- * (in 3 days)", always terminated. Dates are UTC.
+ * Describes the validity, with dates in UTC. Examples are "expires 2026-12-01 (9 days left)", "expired
+ * 2026-11-20 (2 days ago)" and "not valid before 2026-12-24 (in 3 days)".
  */
 void expiry_text(time_t not_before, time_t not_after, time_t now, char *text, size_t size);
 
-/* Enough for the text of expiry_clock_warning. */
+/* The size of the buffer for expiry_clock_warning(). */
 #define EXPIRY_CLOCK_WARNING_SIZE 256
 
 /*
- * Writes a warning that names the clock, and returns true, if now is before not_before. `what` names the
- * certificate, as in "the arbiter's certificate".
+ * Returns whether a certificate is not valid yet, and if so writes a warning that this machine's clock is
+ * behind. `what` names the certificate, as in "the arbiter's certificate".
  */
 bool expiry_clock_warning(const char *what, time_t not_before, time_t now,
                           char text[EXPIRY_CLOCK_WARNING_SIZE]);

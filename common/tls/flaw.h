@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Names the field for which OpenSSL refuses an intact certificate. OpenSSL's own texts, such as "invalid CA
- * certificate" or "ca md too weak", do not tell an administrator what is wrong. The daemons, the tools and
- * the doctor all use these texts, and docs/howto/migrate.md quotes them.
+ * Explains which property of a well-formed certificate has made OpenSSL refuse it. OpenSSL's own texts, such
+ * as "invalid CA certificate" or "ca md too weak", do not tell an administrator what is wrong. The daemons,
+ * the tools and the doctor all use these texts, and docs/howto/migrate.md quotes them.
  */
 #ifndef QUORATE_COMMON_TLS_FLAW_H
 #define QUORATE_COMMON_TLS_FLAW_H

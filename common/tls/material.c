@@ -10,7 +10,9 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-/* No sane chain is longer; the limit also ends circles of cross-signed CAs. */
+/*
+ * The longest chain that is built. No real chain is longer, and the limit stops a loop of cross-signed CAs.
+ */
 #define CHAIN_LENGTH_MAX 8
 
 static X509 *issuer_of(X509 *cert, const STACK_OF(X509) * candidates)

@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Enough for an echo or a node list of a usual cluster, small enough for the allocator's fast bins. */
+/* The smallest read under TLS. It holds an echo or a typical node list, and is still cheap to allocate. */
 #define READ_SIZE_MIN 512
 #define READ_SIZE_MAX 16384
 
@@ -76,7 +76,7 @@ static enum q_err read_more(struct message_stream *stream, struct message_stream
         return err;
     }
     wire_framer_fed(&stream->framer, count);
-    /* After a short read the socket is empty; if it is not, the poll will report it. */
+    /* After a short read, assume that the socket is empty. If it is not, poll will report it again. */
     turn->drained = count < room && !tls_channel_pending(&stream->channel);
     return Q_OK;
 }
@@ -98,8 +98,8 @@ enum q_err message_stream_receive(struct message_stream *stream, struct message_
         case WIRE_FRAME_SKIPPED:
             turn->steps_left--;
             /*
-             * In plain text nothing can be buffered behind the message, so save a read that would find
-             * nothing.
+             * In plain text, end the turn here, which saves a read that would usually find nothing. No input
+             * is buffered beyond this message, so poll will report any further message.
              */
             if (tls_channel_state(&stream->channel) == TLS_CHANNEL_PLAIN)
                 turn->drained = true;
@@ -118,7 +118,7 @@ enum q_err message_stream_receive(struct message_stream *stream, struct message_
     }
 }
 
-/* Drops what has been sent. The queue always holds whole messages after the first. */
+/* Removes `count` sent bytes from the queue, and updates its count of messages. */
 static void count_sent(struct message_stream *stream, size_t count)
 {
     while (count >= stream->out_first_remaining && stream->out_messages > 0) {

@@ -39,8 +39,9 @@ struct message_stream {
 void message_stream_init(struct message_stream *stream, int fd, const struct message_stream_limits *limits);
 
 /*
- * Closes the descriptor. `clean_shutdown`: first sends what the socket accepts right now and, under TLS,
- * close_notify, and drops unread input; without it, the peer just sees the connection end.
+ * Closes the descriptor. With clean_shutdown, it first sends as much queued output as the socket accepts now.
+ * If all of it was sent, it then sends a TLS close_notify, and discards unread input. In every other case the
+ * peer just sees the connection end.
  */
 void message_stream_close(struct message_stream *stream, bool clean_shutdown);
 
@@ -51,14 +52,15 @@ void message_stream_fini(struct message_stream *stream);
 struct message_stream_turn {
     /* The budget of this turn. Each read and each message costs one step, so tiny fragments count too. */
     uint32_t steps_left;
-    bool drained; /* the last read emptied the socket, or epoll will report what is left */
+    bool drained; /* do not read again in this turn; epoll reports any further input */
 };
 
 /*
- * Receives the next message of this turn. Q_OK: *frame is WIRE_FRAME_MESSAGE or WIRE_FRAME_SKIPPED with
- * *message (valid until the next call). Q_ERR_AGAIN: no whole message now; Q_ERR_BUSY: the turn is over and
- * there is buffered input that epoll may not report; Q_ERR_CLOSED, Q_ERR_INVALID, Q_ERR_IO, Q_ERR_NO_MEMORY:
- * it is lost.
+ * Receives the next message of this turn. The results are:
+ *  - Q_OK: *frame is WIRE_FRAME_MESSAGE or WIRE_FRAME_SKIPPED. *message is valid until the next call.
+ *  - Q_ERR_AGAIN: there is nothing more to do until the socket is ready again.
+ *  - Q_ERR_BUSY: the turn is over, but input is buffered that epoll may not report.
+ *  - Any other error: the connection is lost.
  */
 enum q_err message_stream_receive(struct message_stream *stream, struct message_stream_turn *turn,
                                   enum wire_frame *frame, struct wire_frame_message *message);

@@ -75,7 +75,7 @@ bool nss_find_user(const char *dir, struct nss_user *user)
         return false;
     snprintf(path, sizeof(path), "%s", dir);
     found = find_writer(dirname(path), user);
-    /* It does not matter who owns files that only root can reach. */
+    /* If only root can enter the directory, it does not matter who owns the files in it. */
     if (!found && stat(dir, &st) == 0 && st.st_uid == 0 && st.st_gid == 0 && (st.st_mode & S_IXOTH) == 0)
         return false;
     for (size_t i = 0; !found && i < ARRAY_COUNT(names); i++) {

@@ -28,8 +28,8 @@ struct nss_user {
 
 /*
  * Finds the user, other than root, who can change or replace the database in this directory. NSS trusts its
- * files, so root must open them with that user's rights. False: there is no such user, or the caller is not
- * root.
+ * files, so root must open them with that user's rights. Returns false if there is no such user, or the
+ * caller is not root.
  */
 bool nss_find_user(const char *dir, struct nss_user *user);
 
@@ -40,15 +40,15 @@ bool nss_find_user(const char *dir, struct nss_user *user);
 const char *nss_reason(void);
 
 /*
- * Reads the first line of a password file as certutil takes it: a token name before the password is skipped.
- * False with errno: it cannot be opened. Clean the password after use.
+ * Reads the password from the first line of a file. Like certutil, it skips a token name before the password.
+ * Returns false, with errno set, if the file cannot be opened. Wipe the password after use.
  */
 bool nss_read_password(const char *path, char *password, size_t size);
 
 /*
- * Finds the newest valid certificate with this nickname that has its key: repeated requests and imports leave
- * several (certificates.md, pain point 6). True if there is any certificate of that name; *cert and *key stay
- * NULL if none has a key.
+ * Finds a certificate with this nickname, and its private key. Repeated requests and imports can leave
+ * several (certificates.md, pain point 6), so it prefers a valid one, and then the newest. Returns whether
+ * any certificate has the nickname. If none of them has a key, *cert and *key are NULL.
  */
 bool nss_find_with_key(const char *nickname, CERTCertificate **cert, SECKEYPrivateKey **key);
 
@@ -56,9 +56,9 @@ bool nss_find_with_key(const char *nickname, CERTCertificate **cert, SECKEYPriva
 X509 *nss_to_x509(const CERTCertificate *cert);
 
 /*
- * Exports a private key of the database. It leaves NSS encrypted under a random password that exists only
- * during the call, since NSS gives keys out in no other way. Q_ERR_ACCESS: NSS does not give it (nss_reason);
- * Q_ERR_INVALID: OpenSSL cannot use it.
+ * Exports a private key from the database. NSS exports keys only in encrypted form, so a random password is
+ * used during the call. Returns Q_ERR_ACCESS if NSS refuses (see nss_reason), and Q_ERR_INVALID if OpenSSL
+ * cannot use the key.
  */
 enum q_err nss_key_export(PK11SlotInfo *slot, SECKEYPrivateKey *key, EVP_PKEY **out);
 

@@ -100,7 +100,7 @@ static enum q_err find_alternative_names(struct finder *f, const X509 *cert)
     GENERAL_NAMES *all = X509_get_ext_d2i(cert, NID_subject_alt_name, &critical, NULL);
     enum q_err err = Q_OK;
 
-    /* `critical` is -1 if the extension is absent. Otherwise it is repeated or malformed. */
+    /* Accept a missing extension, for which `critical` is -1. Refuse one that is repeated or malformed. */
     if (all == NULL)
         return critical == -1 ? Q_OK : reject(f, "cannot be read");
     for (int i = 0; err == Q_OK && i < sk_GENERAL_NAME_num(all); i++) {

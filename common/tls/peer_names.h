@@ -34,9 +34,10 @@ struct tls_peer_names {
 };
 
 /*
- * Reads the names of cert into *out (tls_peer_names_free). A certificate without any name gives count 0.
- * Q_ERR_INVALID: a name has an embedded NUL, control character or impossible encoding, is empty or too long,
- * or there are too many; why says which. Q_ERR_NO_MEMORY.
+ * Reads the certificate's names into *out, which the caller frees with tls_peer_names_free(). If there are no
+ * names, its `count` is 0. Returns Q_ERR_INVALID, with the reason in `why`, if there are too many names, or
+ * if a name is empty, too long, wrongly encoded or contains a control character. May also fail with
+ * Q_ERR_NO_MEMORY.
  */
 enum q_err tls_peer_names_new(const struct x509_st *cert, struct tls_peer_names **out, struct q_failure *why);
 

@@ -12,7 +12,7 @@
 #include "common/tls/peer_names.h"
 #include "common/tls/vetting.h"
 
-/* Longer chains than leaf, a few intermediates and a root have no use here. */
+/* The limit on the depth of a peer's chain. Real chains have a leaf, a few intermediate CAs and a root. */
 #define CHAIN_DEPTH_MAX 8
 
 static SSL *ssl_of(X509_STORE_CTX *store_ctx)
@@ -49,7 +49,10 @@ static const char *reason_of(int code)
     }
 }
 
-/* Called by OpenSSL for each finding (ok is 0) and for each certificate found good. */
+/*
+ * Decides whether verification goes on. OpenSSL calls this for each error, with `ok` set to 0, and for each
+ * certificate that has passed.
+ */
 static int on_finding(int ok, X509_STORE_CTX *store_ctx)
 {
     const struct tls_credentials *creds = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl_of(store_ctx)));
@@ -89,7 +92,10 @@ static bool carries_name(const X509 *cert, const char *wanted, struct q_failure 
     return found;
 }
 
-/* Replaces OpenSSL's own call of X509_verify_cert. */
+/*
+ * Verifies the peer's chain and, on a client, the server's name. OpenSSL calls this in place of
+ * X509_verify_cert().
+ */
 static int on_verify(X509_STORE_CTX *store_ctx, void *arg)
 {
     const struct tls_credentials *creds = arg;

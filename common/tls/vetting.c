@@ -10,17 +10,26 @@
 
 #define CERTS_MAX 10 /* the longest chain that verify.c accepts */
 
-/* Bytes of certificates a peer may send; a leaf and two intermediates of 4096 bits take 5 KiB. */
+/*
+ * The limit on a peer's certificates, in bytes. A leaf and two intermediates with 4096-bit keys take 5 KiB.
+ */
 #define CERT_LIST_SIZE_MAX 16384
 
-/* Name attributes and extensions in all certificates together; an ordinary certificate has about 20. */
+/*
+ * The limit on name attributes and extensions in a peer's whole chain. An ordinary certificate has about 20.
+ */
 #define CERT_PARTS_MAX 200
 
-/* Bytes of a ClientHello. Clients send up to 700, and up to 1,700 more for each post-quantum key share. */
+/*
+ * The limits on a ClientHello without its key shares, and on the key shares, in bytes. Real clients send up
+ * to 700 bytes, plus up to 1,700 for each post-quantum key share.
+ */
 #define HELLO_SIZE_MAX 1536
 #define KEY_SHARES_SIZE_MAX 6144
 
-/* New in OpenSSL 3.2. A program that was built with an older one may run with it. */
+/*
+ * This option is new in OpenSSL 3.2. Define it for older headers, since the library at run time may be newer.
+ */
 #ifndef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
 #define SSL_OP_NO_RX_CERTIFICATE_COMPRESSION SSL_OP_BIT(33)
 #endif
@@ -30,7 +39,10 @@ static const char malformed[] = "its certificates cannot be decoded";
 
 /* ---- one certificate ---- */
 
-/* Returns a library context without algorithms, in which keys are left undecoded. NULL: no memory. */
+/*
+ * Returns a library context without algorithms, in which keys are left undecoded. Returns NULL if memory runs
+ * out.
+ */
 static OSSL_LIB_CTX *without_algorithms(void)
 {
     static OSSL_LIB_CTX *context; /* the context and the provider are never freed */
@@ -104,7 +116,9 @@ struct tls_span {
     size_t size;
 };
 
-/* Takes a vector, whose length has `width` bytes, from the front of `rest`. */
+/*
+ * Takes a TLS vector from the front of `rest`. A vector is a length of `width` bytes, followed by the data.
+ */
 static bool take_vector(struct tls_span *rest, size_t width, struct tls_span *vector)
 {
     size_t size = 0;

@@ -26,7 +26,10 @@ const char *tls_vetting_certificate(const X509 *cert, int *parts);
 /* Limits what peers may send. ctx must use the default library context. */
 void tls_vetting_install(SSL_CTX *ctx);
 
-/* Calls SSL_do_handshake, in one thread only. *why is a constant text if the peer was refused, or NULL. */
+/*
+ * Calls SSL_do_handshake() with the checks of this module. It is not thread-safe. If the checks refuse the
+ * peer, *why is set to a constant text, and otherwise to NULL.
+ */
 int tls_vetting_handshake(SSL *ssl, const char **why);
 
 /*

@@ -370,7 +370,10 @@ static void fill(struct wire_message *out, const struct values *values)
     }
 }
 
-/* Zeroes all fields but the array of nodes, whose 33 KB would cost more than decoding an echo. */
+/*
+ * Zeroes the start of the message. The large arrays are skipped, because clearing 33 KB would take longer
+ * than decoding an echo.
+ */
 static void clear(struct wire_message *out)
 {
     enum { FIELDS_SIZE = 160 };

@@ -6,7 +6,7 @@
 
 #include "common/wire/tables.h"
 
-/* Writes the header of a TLV whose value comes next; tlv_end puts its length in. */
+/* Writes the header of a TLV, and returns its offset. After the value, tlv_end() fills in the length. */
 static size_t tlv_begin(struct q_buf *buf, uint32_t slot)
 {
     size_t offset = buf->size;
@@ -48,7 +48,10 @@ static void append_tie_breaker(struct q_buf *buf, struct wire_tie_breaker tie_br
     q_buf_append_u32(buf, tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID ? tie_breaker.node_id : 0);
 }
 
-/* Appends an array of u16. If array.data is NULL but its size is not 0, appends 0 to known_count - 1. */
+/*
+ * Appends an array of u16. As a special case, if array.data is NULL and array.size is not 0, it appends all
+ * numbers from 0 to known_count - 1.
+ */
 static void append_array(struct q_buf *buf, struct wire_bytes array, uint16_t known_count)
 {
     if (array.data != NULL || array.size == 0) {

@@ -3,7 +3,10 @@
 
 #include <assert.h>
 
-/* A read may add this many bytes, or double the buffer. So merely announcing a length costs no memory. */
+/*
+ * One read may add this many bytes, or as many as are already buffered if that is more. So a peer cannot make
+ * us allocate much memory just by announcing a long message.
+ */
 #define ROOM_MIN 1024
 /* The size of a read while a refused message is skipped. It can be large, because the bytes are not kept. */
 #define ROOM_SKIP 16384

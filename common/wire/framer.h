@@ -45,9 +45,9 @@ void wire_framer_fini(struct wire_framer *framer);
 void wire_framer_set_size_max(struct wire_framer *framer, size_t size_max);
 
 /*
- * Returns how many bytes are missing to the end of the header, or of the message whose header is there. A
- * reader that never takes more than this never reads past the end of a message, as STARTTLS demands. At least
- * 1. Ask after wire_framer_next answered WIRE_FRAME_MORE.
+ * Returns how many bytes are needed to complete the header or, once the header is there, the message. The
+ * result is at least 1. Call it after wire_framer_next() has returned WIRE_FRAME_MORE. A reader that takes no
+ * more than this never reads past the end of a message, which STARTTLS requires.
  */
 size_t wire_framer_wanted(const struct wire_framer *framer);
 
@@ -59,7 +59,7 @@ size_t wire_framer_wanted(const struct wire_framer *framer);
 uint8_t *wire_framer_room(struct wire_framer *framer, size_t size, size_t *room);
 void wire_framer_fed(struct wire_framer *framer, size_t size);
 
-/* Returns the next event in what was fed so far. Call until it answers WIRE_FRAME_MORE. */
+/* Takes the next message from the bytes fed so far. Call it until it returns WIRE_FRAME_MORE. */
 enum wire_frame wire_framer_next(struct wire_framer *framer, struct wire_frame_message *out);
 
 /*

@@ -55,7 +55,7 @@ enum wire_length {
 struct wire_tlv_rule {
     enum wire_length length;
     uint16_t size;
-    /* The first byte of the value must be from byte_min to byte_max. */
+    /* If `ranged` is set, the first byte of the value must be from byte_min to byte_max. */
     bool ranged;
     uint8_t byte_min;
     uint8_t byte_max;
@@ -64,7 +64,7 @@ struct wire_tlv_rule {
 /* One row: a message of `type` must carry all TLVs of `mask`. */
 struct wire_required {
     enum wire_type type;
-    /* The row applies only to this list type (NODE_LIST) or error code (INIT_REPLY), or WIRE_ALWAYS. */
+    /* The list type (NODE_LIST) or error code (INIT_REPLY) to which the row is limited, or WIRE_ALWAYS. */
     int32_t when;
     uint64_t mask;
 };
@@ -93,7 +93,7 @@ uint64_t wire_type_mask(enum wire_type type);
  */
 bool wire_is_written(const struct wire_message *message, uint32_t slot);
 
-/* Returns whether a value obeys its rule; the inside of WIRE_LENGTH_NESTED is not looked at. */
+/* Returns whether a value obeys its rule. For WIRE_LENGTH_NESTED, the nested TLVs are not checked. */
 bool wire_value_is_valid(uint32_t slot, const uint8_t *data, size_t size);
 
 #endif

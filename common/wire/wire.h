@@ -70,41 +70,61 @@ enum wire_tlv {
     WIRE_TLV_HEURISTICS = 22,
     WIRE_TLV_KEEP_ACTIVE_PARTITION = 23,
     /*
-     * Extensions between programs of ours; upstream programs ignore unknown types.
-     * LEASE  u32 lease_ms, u32 hold_ms. In INIT: the device never casts ACK once the newest answered echo
-     *        was sent more than lease_ms ago, and its vote is gone hold_ms after that or after its death.
-     *        In INIT_REPLY: the arbiter echoes the bounds it will honour.
-     * REASON UTF-8 text, at most WIRE_REASON_SIZE_MAX bytes, in any message with a vote; only sent to a
-     *        device that sent LEASE.
-     * FIELDS a line of common/base/fields.h, for status only. Beside REASON: the same for programs. In
-     *        SET_OPTION: what the device says about its host. In a SET_OPTION_REPLY that answers no request,
-     *        to a device that sent FIELDS: what the arbiter sees of the cluster. In PREINIT_REPLY, only if
-     *        the PREINIT had FIELDS: "arbiter=ID", which tells independent arbiters apart.
-     * INSTANCE u64, in INIT: random, for the life of the device's process. A connection of the same node and
-     *        the same instance takes the place of an older one instead of being refused as a duplicate.
-     * GROUP  u64, not 0, in INIT_REPLY to a device that sent LEASE: arbiters that send the same number share
-     *        their records, and each honours the grants of the others.
-     * CAN_WAIT empty, in PREINIT: this node's quorum does not depend on the vote now, so the arbiter may
-     *        serve the TLS handshakes of others first.
-     * AGREEMENT struct wire_agreement as u64, u32, u32, in a SET_OPTION_REPLY that answers no request: the
-     *        device is to store this on disk and then report it in DEVICE_STATE.
-     * DEVICE_STATE struct wire_device_state as the agreement, u32 setting_s, u32 device_timeout_ms,
-     *        u32 extended_s, u64 extended_number, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected;
-     *        4: forced; 5: stale_waits; 6: promoted), u32 ring_change_ms, u32 heuristics_ms. In INIT, and in
-     *        SET_OPTION whenever it has changed.
-     * EXTENDED u32 node ID, u32 seconds, u64 number, in VOTE_INFO. With ACK: the node is granted an extended
-     *        lease of that length. With NACK: the receiver waits that long for that node's lease or data.
-     *        Any other VOTE_INFO ends the receiver's extended lease. In a SET_OPTION_REPLY that answers no
-     *        request, for status only: the node would be granted this if its half were left alone.
-     * ENDED  u64 each, in SET_OPTION: the extended leases with these numbers have ended for good.
-     * OFF    u64 each. In SET_OPTION: an administrator says that these nodes are off. In the reply: those of
-     *        them that are running. If there are any, nothing was changed.
-     * NODE_NAME text, at most WIRE_NODE_NAME_SIZE_MAX bytes, in INIT, for status only: what corosync.conf
-     *        calls the node.
-     * WEIGHT u64, what the node's services weigh; above WIRE_WEIGHT_MAX: unknown. In a membership list, the
-     *        weight from before that ring, for decisions. In SET_OPTION, the present one, for status only.
-     * WEIGHTS pairs of u32 node ID and u64 weight, in a SET_OPTION_REPLY that answers no request, for status
-     *        only: the present weights that the arbiter knows. Sent to the nodes that are among them.
+     * The remaining types are our extensions. Upstream's programs ignore unknown types. An "unsolicited"
+     * SET_OPTION_REPLY is one that answers no request.
+     *
+     * LEASE (u32 lease_ms, u32 hold_ms). In INIT, the device promises to stop casting ACK lease_ms after it
+     * sent the newest echo that was answered. Its vote is gone hold_ms after that, or hold_ms after the
+     * device dies. In INIT_REPLY, the arbiter states the values that it will honour.
+     *
+     * REASON (UTF-8, at most WIRE_REASON_SIZE_MAX bytes) explains the vote in any message that has one. It is
+     * sent only to a device that has sent LEASE.
+     *
+     * FIELDS (a line of common/base/fields.h) is only for status.
+     *  - Next to REASON, it gives the same explanation to programs.
+     *  - In SET_OPTION, the device describes its host.
+     *  - In an unsolicited SET_OPTION_REPLY, the arbiter says what it sees of the cluster. Only a device that
+     *    has sent FIELDS gets this.
+     *  - In PREINIT_REPLY, it is "arbiter=ID", which tells independent arbiters apart. This is sent only if
+     *    PREINIT had FIELDS.
+     *
+     * INSTANCE (u64), in INIT, is a random number that identifies the device's process. A new connection with
+     * the same node and instance replaces the old connection, instead of being refused as a duplicate.
+     *
+     * GROUP (u64, not 0) is in INIT_REPLY to a device that has sent LEASE. Arbiters that send the same number
+     * share their records, and honour each other's grants.
+     *
+     * CAN_WAIT (empty), in PREINIT, says that this node's quorum does not depend on the vote now. So the
+     * arbiter may serve the TLS handshakes of other nodes first.
+     *
+     * AGREEMENT (struct wire_agreement as u64, u32, u32) is in an unsolicited SET_OPTION_REPLY. The device
+     * must store it on disk, and then report it in DEVICE_STATE.
+     *
+     * DEVICE_STATE is in INIT, and in SET_OPTION whenever the state has changed. It encodes struct
+     * wire_device_state as the agreement, u32 setting_s, u32 device_timeout_ms, u32 extended_s, u64
+     * extended_number, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected; 4: forced; 5: stale_waits; 6:
+     * promoted), u32 ring_change_ms and u32 heuristics_ms.
+     *
+     * EXTENDED (u32 node ID, u32 seconds, u64 number) describes an extended lease.
+     *  - In VOTE_INFO with ACK, it grants the lease. Any other VOTE_INFO ends the receiver's extended lease.
+     *  - In VOTE_INFO with NACK, it says how long the receiver must wait for that node's lease or data.
+     *  - In an unsolicited SET_OPTION_REPLY, it is the lease that the node would get if its half were left
+     *    alone. This is only for status.
+     *
+     * ENDED (a list of u64), in SET_OPTION, has the numbers of extended leases that have ended for good.
+     *
+     * OFF (a list of u64), in SET_OPTION, has the nodes that an administrator has confirmed to be off. The
+     * reply lists those that are still running. If there are any, the arbiter has changed nothing.
+     *
+     * NODE_NAME (text, at most WIRE_NODE_NAME_SIZE_MAX bytes), in INIT, is the node's name in corosync.conf.
+     * It is only for status.
+     *
+     * WEIGHT (u64) is the weight of the node's services. A value above WIRE_WEIGHT_MAX means unknown. A
+     * membership list has the weight from before its ring formed, which decisions use. SET_OPTION has the
+     * present weight, which is only for status.
+     *
+     * WEIGHTS (pairs of u32 node ID and u64 weight), in an unsolicited SET_OPTION_REPLY, has the present
+     * weights that the arbiter knows. It is only for status, and goes to the nodes whose weight is known.
      */
     WIRE_TLV_LEASE = 0x5101,
     WIRE_TLV_REASON = 0x5102,
@@ -256,7 +276,7 @@ struct wire_device_state {
     uint64_t extended_number;
     /* Only in INIT: an enum wire_claim. */
     uint8_t claim;
-    /* The device has promised the vote in a pre-election, and casts NO in any ring without the other node. */
+    /* The device has promised the vote to the other node in a pre-election, and casts NO in every ring. */
     bool promised;
     /* The device has won a pre-election, and casts YES whatever the arbiter says. */
     bool elected;
@@ -375,7 +395,7 @@ struct wire_heuristics_change {
 /*
  * One decoded (or to be encoded) message. `present` tells which TLVs are there; a field whose TLV is absent
  * is zero. STARTTLS, ECHO_REQUEST, ECHO_REPLY, ASK_FOR_VOTE and VOTE_INFO_REPLY have no fields besides seq.
- * About 33 KB because of the node list: keep one per thread of work, not one per connection.
+ * The node list makes the struct about 33 KB large, so do not keep one for each connection.
  */
 struct wire_message {
     enum wire_type type;
@@ -396,25 +416,32 @@ struct wire_message {
 };
 
 /*
- * Decodes one whole message (header included; `size` must equal 6 + body length; the type must be known).
- * Views in `out` point into `bytes`. Returns false if the body breaks the rules of section 5.2: the receiver
- * answers WIRE_ERROR_DECODING. Then only out->type, and out->seq if WIRE_TLV_MSG_SEQ_NUMBER is set in
- * out->present (it was decoded before the fault), are meaningful. Unknown TLVs are ignored, the last of a
- * repeated TLV wins, node infos accumulate; more than WIRE_NODES_MAX of them are a fault; inside one, only
- * node id, data center and state are looked at. TLVs that do not belong to the message's type are checked
- * like all others but leave no trace in `out`. Required TLVs are not checked here.
+ * Decodes one whole message, including its header. The views in `out` point into `bytes`.
+ *
+ * Returns false if `size` does not match the header, the type is unknown, or the body breaks the rules of
+ * section 5.2. The receiver then answers WIRE_ERROR_DECODING. In that case only out->type is valid, and
+ * out->seq if out->present has its bit.
+ *
+ * The TLVs are handled as follows:
+ *  - Unknown TLVs are ignored. If a TLV is repeated, the last one wins.
+ *  - Node infos accumulate, and more than WIRE_NODES_MAX are an error. Only their node ID, data center and
+ *    state are read.
+ *  - Known TLVs that do not belong to the message's type are validated, and then dropped.
+ *  - Missing TLVs are no error here; see wire_has_required().
  */
 bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out);
 
-/* Returns whether all TLVs are there that the receiver of this message insists on (table in section 3). */
+/* Returns whether the message has all TLVs that its receiver requires (see the table in section 3). */
 bool wire_has_required(const struct wire_message *message);
 
 /*
- * Appends the encoded message to `buf`, TLVs in the upstream programs' order (section 3.1). A TLV is written
- * iff it belongs to the type and its bit is set in message->present, except in NODE_LIST: node infos follow
- * node_count, and HEURISTICS is written iff the field is not undefined. A reason longer than
- * WIRE_REASON_SIZE_MAX is cut at a character. Field values that a receiver would refuse (an undefined vote, a
- * node id of 0 in a list) are our own bug: an assertion. Sets buf->failed without memory.
+ * Appends the encoded message to `buf`, with the TLVs in upstream's order (section 3.1). Sets buf->failed if
+ * memory runs out.
+ *
+ * A TLV is written if it belongs to the message's type and its bit is set in message->present. NODE_LIST has
+ * two exceptions: it gets node_count node infos, and it gets HEURISTICS unless that field is undefined. A
+ * reason longer than WIRE_REASON_SIZE_MAX is truncated at a character boundary. A value that a receiver would
+ * refuse, such as an undefined vote, fails an assertion.
  */
 void wire_encode(struct q_buf *buf, const struct wire_message *message);
 
@@ -433,14 +460,14 @@ bool wire_agreement_equal(struct wire_agreement a, struct wire_agreement b);
 bool wire_numbers_equal(const struct wire_numbers *a, const struct wire_numbers *b);
 bool wire_numbers_have(const struct wire_numbers *numbers, uint64_t value); /* the value 0 is never found */
 /*
- * Returns whether, in such a cluster, the arbiter's vote only decides between two partitions with exactly
- * half of the nodes each. Only these clusters get extended leases.
+ * Returns whether a cluster can get extended leases: it has two nodes, or uses ffsplit with an even number.
+ * Only in those clusters does the arbiter's vote always decide between two exact halves.
  */
 bool wire_has_halves(enum wire_algorithm algorithm, uint32_t node_count);
 bool wire_type_is_known(uint32_t type);
 bool wire_type_is_server_only(enum wire_type type); /* types only an arbiter sends */
 
-/* Returns a name for logs, such as "NODE_LIST", "ACK" or "duplicate node id"; otherwise "unknown". */
+/* These return a name for logs, such as "NODE_LIST" or "ACK". An unknown value gives "unknown". */
 const char *wire_type_name(enum wire_type type);
 const char *wire_algorithm_name(uint32_t algorithm);
 const char *wire_vote_name(enum wire_vote vote);
