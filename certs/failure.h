@@ -14,12 +14,12 @@
 extern bool certs_dropped_root;
 
 /*
- * Describes a call that has just failed with errno: "WHAT PATH: REASON." and what to do about the usual
- * reasons. Returns Q_ERR_NOT_FOUND, Q_ERR_ACCESS, Q_ERR_NO_MEMORY or else Q_ERR_IO, to match errno.
+ * Describes a failed system call as "WHAT PATH: REASON.", and adds advice for common values of errno. Returns
+ * the code that matches errno: Q_ERR_NOT_FOUND, Q_ERR_ACCESS, Q_ERR_NO_MEMORY, or else Q_ERR_IO.
  */
 enum q_err certs_fail_errno(struct q_failure *why, const char *what, const char *path);
 
-/* Describes an OpenSSL error: "WHAT: REASON." Empties its error queue. */
+/* Describes an OpenSSL error as "WHAT: REASON.", and clears OpenSSL's error queue. Returns Q_ERR_INVALID. */
 enum q_err certs_fail_openssl(struct q_failure *why, const char *what);
 
 enum q_err certs_fail_memory(struct q_failure *why);

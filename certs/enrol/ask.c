@@ -13,10 +13,15 @@
 #include "common/os/clock.h"
 
 #define REQUEST_TIMEOUT_MS 20000
-/* An upstream arbiter takes the beginning of TLS for part of a message, and waits for the rest. */
+/*
+ * The timeout for an empty request. It is short because upstream's arbiter may never answer: that arbiter
+ * takes the start of TLS for part of a message, and waits for the rest.
+ */
 #define QUESTION_TIMEOUT_MS 5000
 #define ANSWER_SIZE_MAX 65536
-/* An overloaded arbiter closes connections at once: for how long to try again, and how often. */
+/*
+ * How long and how often to retry if the arbiter closes the connection at once, as it does when overloaded.
+ */
 #define OVERLOAD_TIMEOUT_MS 5000
 #define OVERLOAD_PAUSE_MS 250
 #define TIME_MS_MAX (INT64_MAX / 2) /* so that differences cannot overflow */

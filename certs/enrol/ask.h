@@ -23,16 +23,16 @@ struct ask_answer {
     /* The node's new certificate, followed by the CAs to trust. Empty unless a request was granted. */
     STACK_OF(X509) * certificates;
     /*
-     * In ms since 1970: when we sent the request (0 if we never did), the arbiter's time in its answer, and
-     * when the answer arrived.
+     * These times are in ms since 1970. before_ms is when we sent the request, or 0 if we never did.
+     * arbiter_ms is the arbiter's clock, from its answer. after_ms is when the answer arrived.
      */
     int64_t before_ms, arbiter_ms, after_ms;
 };
 
 /*
  * Sends the arbiter a request in PKCS #10 PEM, and reads its answer. An empty request asks whether the
- * arbiter accepts our certificate. Q_ERR_NOT_FOUND, Q_ERR_CLOSED, Q_ERR_AGAIN: nobody answers there, or not
- * now. Q_ERR_INVALID: it is not our arbiter, or does not keep to the protocol.
+ * arbiter accepts our certificate. Returns Q_ERR_NOT_FOUND, Q_ERR_CLOSED or Q_ERR_AGAIN if no arbiter
+ * answers. Returns Q_ERR_INVALID if the peer cannot be authenticated, or violates the protocol.
  */
 enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_side *side,
                        const struct q_buf *request, struct ask_answer *answer, struct q_failure *why);

@@ -12,7 +12,7 @@
 #define LENGTH 20
 #define GROUP 5
 
-/* Crockford's base 32, without the letters that look or sound like others. */
+/* Crockford's base 32 alphabet, which leaves out I, L, O and U. */
 static const char alphabet[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 /*

@@ -18,8 +18,8 @@
 bool code_new(char code[CODE_SIZE]);
 
 /*
- * Parses a typed code, in either case, with or without hyphens and blanks, O for 0, I and L for 1.
- * Q_ERR_INVALID: it is mistyped. A code that is typed well may still be unknown to the arbiter.
+ * Parses a code as the user typed it. Case, hyphens and blanks are ignored, O is read as 0, and I and L as 1.
+ * Returns Q_ERR_INVALID if the code is mistyped. Only the arbiter can tell whether the code exists.
  */
 enum q_err code_read(const char *typed, char code[CODE_SIZE], struct q_failure *why);
 

@@ -16,7 +16,7 @@
 
 #define READ_SIZE 4096
 
-/* One suite, so that both sides agree on the hash of the pre-shared key. */
+/* Only one cipher suite is allowed, so that both sides use the same hash with the pre-shared key. */
 #define SUITE "TLS_AES_128_GCM_SHA256"
 static const unsigned char suite_number[] = {0x13, 0x01};
 
@@ -178,7 +178,7 @@ enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, i
 
     *x = (struct exchange){.side = side, .fd = fd, .until_ms = clock_monotonic_ms() + timeout_ms};
     ERR_clear_error();
-    /* A message ends with a separate small TLS alert, which Nagle's algorithm would delay. */
+    /* Disable Nagle's algorithm, which would delay the small TLS alert that ends each message. */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     x->ctx = new_context(x);
     x->ssl = x->ctx == NULL ? NULL : SSL_new(x->ctx);

@@ -2,7 +2,7 @@
 /*
  * The transport of the enrolment protocol: one message each way over TLS 1.3 (docs/design/enrolment.md). The
  * handshake authenticates both sides, with the code as pre-shared key or with certificates. Calls block until
- * a deadline. The names of the functions say whether the arbiter or the node calls them.
+ * a deadline. The arbiter and the node use the same functions.
  */
 #ifndef QUORATE_CERTS_ENROL_EXCHANGE_H
 #define QUORATE_CERTS_ENROL_EXCHANGE_H

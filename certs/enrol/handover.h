@@ -12,7 +12,7 @@
 
 struct handover {
     char peer[64];   /* address and port, as a C string */
-    uint32_t origin; /* the same for all connections from one IPv4 address, or one IPv6 network of 64 bits */
+    uint32_t origin; /* a hash of the IPv4 address, or of the IPv6 /64 prefix */
 };
 
 /*

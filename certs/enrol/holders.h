@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Keeps a second cluster from enrolling under a name that is in use. It collects the certificates, used
- * invitations and connected devices of that name; certs/logic/enrollee.h decides. Blocks.
+ * Keeps a second cluster from enrolling under a name that is in use. This module collects the certificates,
+ * used invitations and connected devices that have the name, and certs/logic/enrollee.h makes the decision.
+ * The check blocks.
  */
 #ifndef QUORATE_CERTS_ENROL_HOLDERS_H
 #define QUORATE_CERTS_ENROL_HOLDERS_H
@@ -17,8 +18,8 @@ struct holders_sources {
 
 /*
  * Checks whether a node may redeem an invitation, given who already holds certificates for its cluster's
- * name. `invitation` already has its node, ring and used_from. Q_ERR_ACCESS: refused; `why` says what the
- * administrator can do.
+ * name. The caller must have set the invitation's `node`, `ring` and used_from. Returns Q_ERR_ACCESS if the
+ * node is refused, and `why` then says what the administrator can do.
  */
 enum q_err holders_check(const struct holders_sources *sources, const struct invitation *invitation,
                          const struct enrollee *enrollee, struct q_failure *why);

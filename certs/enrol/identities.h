@@ -35,10 +35,13 @@ enum q_err identities_read(const struct certs_directory *directory, const STACK_
 void identities_fini(struct identities *identities);
 
 /*
- * Finds the identity of the cluster called `name`. `wanted` is the start of that identity, or NULL if only
- * one cluster may have the name. A complete identity is accepted even if it is unknown (see *known), unless
- * it belongs to a cluster of another name. Q_ERR_NOT_FOUND: no such cluster exists, and `wanted` is NULL.
- * Q_ERR_INVALID: several clusters match, or none does; `why` lists them.
+ * Finds the identity of the cluster called `name`. If several clusters have that name, `wanted` chooses one
+ * by the first digits of its identity. Otherwise `wanted` may be NULL.
+ *
+ * If `wanted` is a complete identity that the arbiter does not know, it is accepted, and *known is false. The
+ * errors are:
+ *  - Q_ERR_NOT_FOUND: no cluster has this name, and `wanted` is NULL.
+ *  - Q_ERR_INVALID: several clusters match, none matches `wanted`, or the identity belongs to another name.
  */
 enum q_err identities_choose(const struct identities *identities, const char *name, const char *wanted,
                              struct cluster_identity *identity, bool *known, struct q_failure *why);

@@ -50,7 +50,7 @@ struct invitation {
 
 void invitation_fini(struct invitation *invitation);
 
-/* Describes the resulting certificate for a revocation check. Borrows its names. */
+/* Describes the invitation for a revocation check. The result borrows the invitation's strings. */
 struct revocation_subject invitation_subject(const struct invitation *invitation);
 
 /*
@@ -85,8 +85,8 @@ struct invitation *invitations_readable(void);
 void invitations_free(struct invitation *list);
 
 /*
- * Lists every certificate that the arbiter has issued: those in the store (certs_ca_issued), and those that
- * so far are only in the files of invitations, if the caller may read these.
+ * Lists every certificate that the arbiter has issued. Most are in the store (certs_ca_issued). Recent ones
+ * may be only in the invitation files, and are included if the caller may read those files.
  */
 enum q_err invitations_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, size_t *unreadable,
                               struct q_failure *why);

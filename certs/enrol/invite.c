@@ -16,7 +16,7 @@
 
 /*
  * Unused invitations are kept this long after they expire, so that an expired code can be told from an
- * unknown one. Used ones stay, because they describe the cluster that has the name (holders.h).
+ * unknown one. Used invitations are kept for good, because they show which cluster has the name (holders.h).
  */
 #define REMEMBERED_S ((int64_t)30 * 86400)
 
@@ -91,7 +91,10 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
     enum q_err err = invitations_read(directory, &all, why);
 
     for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
-        /* The revoked node may have a code that names no node, and could join with it under any name. */
+        /*
+         * Withdraw codes that name no node too. The revoked node may have one, and could rejoin under any
+         * name.
+         */
         bool names_none = node[0] != '\0' && one->node[0] == '\0';
         struct revocation_subject subject = invitation_subject(one);
 
@@ -114,7 +117,10 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
 
 /* ---- new invitations ---- */
 
-/* Rejects a name that differs from an invited one only in case: arbiters would confuse the two. */
+/*
+ * Rejects a cluster name that differs only in case from the name in an open invitation. Upstream's arbiter
+ * would confuse the two.
+ */
 static enum q_err check_spelling(const struct invite_params *params, const struct certs_directory *directory,
                                  struct q_failure *why)
 {
@@ -219,7 +225,10 @@ static enum q_err choose_identity(struct arbiter_stores *stores, const struct in
     return err == Q_OK && !known ? identities_add(&stores->invitations, params->cluster, identity, why) : err;
 }
 
-/* Creates, stores and shows one node's invitation. `one` is a template with the fields that all share. */
+/*
+ * Creates, stores and shows one node's invitation. `one` is a template with the fields that all invitations
+ * share.
+ */
 static enum q_err invite_one(const struct invite_params *params, struct certs_directory *directory,
                              struct invitation one, const char *node, struct q_failure *why)
 {

@@ -152,7 +152,10 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
 {
     struct certs_identity identity = {
         .cert = sk_X509_shift(answer->certificates), .key = j->key, .ca_certs = answer->certificates};
-    /* If the store trusts one of these CAs, it is the same arbiter, perhaps in a roll-over. */
+    /*
+     * Decide whether the store may be overwritten. If it already trusts one of the new CAs, this is the same
+     * arbiter, perhaps during a CA rollover.
+     */
     bool replace = j->params->replace || j->params->code == NULL || sk_X509_num(j->present.ca_certs) < 1 ||
                    certs_count_on_list(j->present.ca_certs, identity.ca_certs) > 0;
     enum q_err err = Q_OK;

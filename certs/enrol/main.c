@@ -35,12 +35,14 @@
 #define PLACES_PER_ORIGIN 2
 /* A hard limit on the life of each process. */
 #define LIFE_S 20
-/* After an unauthenticated client, its slot stays empty for a while, so that nobody can keep the machine busy
- * by starting processes. */
+/*
+ * A slot stays empty for this long after it has served an unauthenticated client. That keeps anybody from
+ * overloading the machine by making us start processes.
+ */
 #define PENALTY_MS 3000
 /*
- * Authenticated clients get PENALTY_MS too, once they exceed this burst plus one connection per second. Each
- * connection is logged, so they could otherwise flood the log.
+ * Authenticated clients may make a burst of connections, and then one per second. Beyond that, their slots
+ * get PENALTY_MS too. Each connection is logged, so they could otherwise flood the log.
  */
 #define MEMBERS_BURST 100
 #define MEMBERS_REFILL_MS 1000
@@ -79,7 +81,10 @@ static void give_way_to_the_arbiter(void)
     umask(077);
 }
 
-/* Reaps finished child processes, and blocks the slots that have earned a penalty. */
+/*
+ * Reaps finished child processes. If the client was unauthenticated or over the rate limit, its slot is
+ * blocked for PENALTY_MS.
+ */
 static void collect(struct place places[PLACES])
 {
     static struct log_budget members;
@@ -97,7 +102,7 @@ static void collect(struct place places[PLACES])
     }
 }
 
-/* Returns a free place, or NULL if there is none or this origin already has its share. */
+/* Returns a free slot, or NULL if there is none or this origin already has PLACES_PER_ORIGIN slots. */
 static struct place *find_place(struct place places[PLACES], uint32_t origin, uint64_t now_ms)
 {
     struct place *found = NULL;
@@ -114,7 +119,10 @@ static struct place *find_place(struct place places[PLACES], uint32_t origin, ui
     return taken < PLACES_PER_ORIGIN ? found : NULL;
 }
 
-/* Serves a connection in a child process, and closes `fd` here. Returns false if there is no place for it. */
+/*
+ * Serves a connection in a child process, and closes `fd` in the parent. Returns false if no slot is free, or
+ * the fork fails.
+ */
 static bool admit(struct place places[PLACES], struct serve_setting *setting, const struct handover *from,
                   int fd)
 {

@@ -13,7 +13,7 @@
 
 #define CONNECT_MS 5000
 
-/* Returns the descriptor, or -1 with errno. */
+/* Connects to one address, with a timeout. Returns the descriptor, or -1 with errno set. */
 static int connect_to(const struct addrinfo *address)
 {
     int fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error = 0;

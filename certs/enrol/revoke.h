@@ -12,7 +12,10 @@
 #include "certs/failure.h"
 #include "certs/store/place.h"
 
-/* Special values of --identity: all clusters with the name, or only certificates without an identity. */
+/*
+ * Special values of --identity. "all" selects all clusters with the name, and "none" selects only the
+ * certificates that have no identity.
+ */
 #define IDENTITY_ALL "all"
 #define IDENTITY_NONE "none"
 

@@ -21,8 +21,8 @@ struct serve_setting {
 };
 
 /*
- * Serves one node on a connected, non-blocking socket, and closes that. Returns false if the node knew no
- * code and had no certificate of ours.
+ * Serves one node on a connected, non-blocking socket, and closes the socket. Returns whether the node has
+ * authenticated itself, with a code or with one of our certificates.
  */
 bool serve_node(const struct serve_setting *setting, int fd);
 

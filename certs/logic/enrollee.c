@@ -60,7 +60,9 @@ void enrollee_list_add(char list[ENROLLEE_LIST_SIZE], const char *item)
 
 /* ---- identifying the node ---- */
 
-/* The host name counts last, because it may be another node's name in corosync.conf. */
+/*
+ * The host name is tried only if nothing in corosync.conf matches, since it may be another node's name there.
+ */
 bool enrollee_is_node(const struct enrollee *enrollee, const char *name)
 {
     enum certs_match own = best_match(enrollee->names, name), other = best_match(enrollee->other_names, name);
@@ -116,8 +118,8 @@ static bool is_same_ring(const struct inquiry *q, const struct enrolment_record 
 }
 
 /*
- * Guesses whether two nodes belong to the same cluster if one of them enrols before it has a corosync.conf,
- * so that their rings cannot be compared.
+ * Guesses whether two nodes belong to the same cluster. This is used when their rings cannot be compared,
+ * because one node enrolled before it had a corosync.conf.
  */
 static bool is_same_setup(const struct inquiry *q, const struct enrolment_record *record)
 {
@@ -175,8 +177,9 @@ enum enrollee_verdict enrollee_check(const struct enrollee *enrollee, const stru
                                      struct cluster_identity *identity)
 {
     /*
-     * If devices are connected under this name, but this node's cluster uses no device, they belong to
-     * another cluster. An equal source address then only means that both are behind one NAT.
+     * Do not trust source addresses if devices are connected under this name while this node's cluster uses
+     * no device. Those devices belong to another cluster, so an equal address only means that both are behind
+     * one NAT.
      */
     struct inquiry q = {wanted, holders, .is_new_node = true,
                         .trusts_addresses = enrollee->has_device || !holders->is_connected};

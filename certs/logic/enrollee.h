@@ -14,7 +14,7 @@
 
 #include "common/base/cluster_identity.h"
 
-/* A list is a text in which each item is followed by a slash, which no name may contain. */
+/* The size of a list of names. In a list, each name is followed by a slash, which no name may contain. */
 #define ENROLLEE_LIST_SIZE 1024
 #define ENROLLEE_KEY_SIZE 17
 
@@ -41,7 +41,7 @@ struct enrollee {
     bool is_served;
 };
 
-/* Returns whether an administrator who writes `name` means this node, and no other. */
+/* Returns whether `name`, as the administrator typed it, refers to this node and to no other node. */
 bool enrollee_is_node(const struct enrollee *enrollee, const char *name);
 
 /* One enrolment. The pointers are borrowed. */
@@ -75,7 +75,8 @@ enum enrollee_verdict {
 
 /*
  * Returns whether the enrolment `wanted` may go ahead. With `is_vouched`, the administrator has named the
- * cluster by its identity. *identity becomes the identity of the cluster that is in the way.
+ * cluster by its identity. After a refusal, *identity is the identity of the cluster that already uses the
+ * name.
  */
 enum enrollee_verdict enrollee_check(const struct enrollee *enrollee, const struct enrolment_record *wanted,
                                      bool is_vouched, const struct name_users *holders,

@@ -26,11 +26,14 @@
  * Checks a cluster's name. Returns NULL if it is good, or else what is wrong, to be put after "The cluster
  * name ": "is empty", "contains a slash", ... It refuses an empty name, more than
  * CERTS_CLUSTER_NAME_LENGTH_MAX bytes, invalid UTF-8, control characters, slashes, blanks at either end,
- * asterisks (the upstream arbiter takes them for wildcards), and the arbiter's own names in any case.
+ * asterisks (the upstream arbiter takes them for wildcards), and the arbiter's own names in upper or lower
+ * case.
  */
 const char *certs_name_problem(const char *name);
 
-/* Returns whether the upstream arbiter takes one name for the other: it ignores the case of ASCII letters. */
+/*
+ * Returns whether two names are equal apart from ASCII case, so that upstream's arbiter would confuse them.
+ */
 bool certs_name_same(const char *a, const char *b);
 
 #define CERTS_NODE_NAME_LENGTH_MAX 64

@@ -50,8 +50,8 @@ int64_t revocations_next_ms(const struct revocations *revocations, int64_t now_m
 }
 
 /*
- * Returns whether `a` covers every certificate that `b` covers. The names come last, since comparing them
- * takes long.
+ * Returns whether `a` covers every certificate that `b` covers. The cluster names are compared last, because
+ * that is slowest.
  */
 static bool includes(const struct revocation *a, const struct revocation *b)
 {
@@ -156,7 +156,7 @@ static enum q_err read_lines(const char *at, const char *end, struct revocations
                                                                                   : Q_ERR_INVALID;
         if (err != Q_OK)
             return err;
-        if (out->count != before + 1) /* an entry that covers another one is never written */
+        if (out->count != before + 1) /* we never write redundant entries, so the file is damaged */
             return Q_ERR_INVALID;
         at = newline + 1;
     }

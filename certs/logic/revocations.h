@@ -23,7 +23,10 @@
 struct revocation {
     /* Certificates issued up to and including this time are revoked. In ms since 1970; never 0. */
     int64_t until_ms;
-    /* The entry covers only certificates with `identity`, or, if that is unset, those without any. */
+    /*
+     * If set, the entry covers only certificates with `identity`. An unset `identity` then stands for the
+     * certificates that have none.
+     */
     bool narrow;
     struct cluster_identity identity;
     /* The entry covers only the certificates of this node. If empty, it covers all nodes. */
@@ -67,7 +70,10 @@ int64_t revocations_next_ms(const struct revocations *revocations, int64_t now_m
 /* Appends the list to `out`, as text. An allocation that failed shows in out->failed. */
 void revocations_encode(const struct revocations *revocations, struct q_buf *out);
 
-/* Parses revocations_encode's text. *out is empty after Q_ERR_INVALID, Q_ERR_LIMIT or Q_ERR_NO_MEMORY. */
+/*
+ * Parses the text from revocations_encode(). It can fail with Q_ERR_INVALID, Q_ERR_LIMIT or Q_ERR_NO_MEMORY,
+ * and *out is then empty.
+ */
 enum q_err revocations_decode(const uint8_t *bytes, size_t size, struct revocations *out);
 
 #endif

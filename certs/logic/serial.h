@@ -3,7 +3,8 @@
  * Serial numbers of certificates: the time of issue in milliseconds, followed by 20 random bits. Pure.
  *
  * This needs no counter, and lets one entry revoke everything up to a given time. Upstream's script counts
- * from 100, and NSS uses 32-bit numbers. Read as ours, both date from 1970, so every revocation covers them.
+ * from 100, and NSS uses 32-bit numbers. In our format, such small numbers decode to a time in 1970, so they
+ * are older than every revocation.
  */
 #ifndef QUORATE_CERTS_LOGIC_SERIAL_H
 #define QUORATE_CERTS_LOGIC_SERIAL_H

@@ -111,7 +111,7 @@ enum q_err ca_new_server(struct store_material *m, const struct certs_ca_params 
 
 /* --- Making a store -------------------------------------------------------------------------------- */
 
-/* Fails if any certificate has been issued: replacing a lost CA would lock out the nodes that hold them. */
+/* Fails if any certificates have been issued, because a new CA would lock out the nodes that hold them. */
 static enum q_err check_nothing_issued(const struct certs_directory *directory, struct q_failure *why)
 {
     STACK_OF(X509) * issued;
@@ -145,7 +145,10 @@ static enum q_err complete(struct store_material *m, const struct certs_director
     if (!signs)
         err = check_nothing_issued(directory, why);
     if (err == Q_OK && !signs) {
-        /* A key without certificate, or a server's certificate without issuer, is of no use. */
+        /*
+         * Discard any leftovers. A key without its certificate, or a certificate without its CA, is of no
+         * use.
+         */
         store_material_fini(m);
         err = ca_new_signer(m, params, false, why);
     }
@@ -319,7 +322,10 @@ enum q_err certs_ca_write(struct certs_ca *a, const char *name, const void *byte
     return certs_directory_write(&a->store.directory, name, bytes, size, CERTS_MODE_SHARED, why);
 }
 
-/* Records the certificate in an exported file before that is overwritten: nodes may use it for years. */
+/*
+ * Saves the certificate from an exported file to issued/, before that file is overwritten. Nodes may go on
+ * using the old certificate for years.
+ */
 static enum q_err keep_exported(struct certs_ca *a, const char *name, struct q_failure *why)
 {
     X509 *cert = issued_read(&a->store.directory, name);

@@ -50,7 +50,10 @@ enum q_err certs_ca_create(const struct certs_place *place, const struct certs_c
 enum q_err certs_ca_import(const struct certs_place *place, const struct certs_identity *server,
                            struct q_failure *why);
 
-/* Writes a backup's keys and certificates (borrowed) to a place without a store. `ca_key` may be NULL. */
+/*
+ * Creates a store from the keys and certificates of a backup, which are borrowed. No store may exist at
+ * `place` yet. `ca_key` may be NULL.
+ */
 enum q_err certs_ca_restore(const struct certs_place *place, const struct certs_identity *server,
                             EVP_PKEY *ca_key, struct q_failure *why);
 
@@ -58,7 +61,10 @@ enum q_err certs_ca_restore(const struct certs_place *place, const struct certs_
 enum q_err certs_ca_convert(const struct certs_place *source, const struct certs_place *target,
                             struct q_failure *why);
 
-/* Opens the arbiter's store, and borrows place->dir until it is closed. Q_ERR_NOT_FOUND: no store or CA. */
+/*
+ * Opens the arbiter's store, which borrows place->dir until it is closed. Returns Q_ERR_NOT_FOUND if there is
+ * no store, or if it has no CA.
+ */
 enum q_err certs_ca_open(const struct certs_place *place, enum certs_access access, struct certs_ca **out,
                          struct q_failure *why);
 
@@ -87,16 +93,21 @@ bool certs_ca_trusts(const struct certs_ca *ca, X509 *cert);
 enum q_err certs_ca_now_ms(const struct certs_ca *ca, int64_t *now_ms, struct q_failure *why);
 
 /*
- * Signs a certificate for a cluster, or for a node of it. Uses the order's common_name (the cluster),
- * node_name, cluster, former, public_key and lifetime_s. With CERTS_CHANGE a copy is kept as
- * issued/SERIAL.crt before this returns; with CERTS_READ nothing is written, and the caller must record it
- * (certs_ca_record, by somebody who may write). *out is the caller's. Q_ERR_INVALID: name, key or lifetime
- * not allowed. Q_ERR_EXPIRED: the CA has expired.
+ * Signs a certificate for a cluster, or for one of its nodes. The caller frees *out. Of the order, it uses
+ * common_name (the cluster's name), node_name, cluster, former, public_key and lifetime_s.
+ *
+ * If the store was opened with CERTS_CHANGE, a copy is saved as issued/SERIAL.crt. With CERTS_READ nothing is
+ * written, so a process that may write must call certs_ca_record() later.
+ *
+ * Returns Q_ERR_INVALID if the name, key or lifetime is not allowed, and Q_ERR_EXPIRED if the CA has expired.
  */
 enum q_err certs_ca_issue(struct certs_ca *ca, const struct certs_order *client, X509 **out,
                           struct q_failure *why);
 
-/* Fails with Q_ERR_INVALID, as certs_ca_issue would, if an issued name differs from this only in case. */
+/*
+ * Fails with Q_ERR_INVALID if a certificate was issued for a name that differs from cluster_name only in
+ * case. certs_ca_issue() makes the same check.
+ */
 enum q_err certs_ca_check_case(const struct certs_ca *ca, const char *cluster_name, struct q_failure *why);
 
 /* Copies an issued certificate to issued/SERIAL.crt (DER), unless it is there. Needs CERTS_CHANGE. */
@@ -116,9 +127,9 @@ enum q_err certs_ca_export(struct certs_ca *ca, const char *cluster_name, X509 *
                            char path[CERTS_PATH_SIZE], struct q_failure *why);
 
 /*
- * Lists every certificate in issued/, oldest first, and the newest cluster-NAME.crt of clusters that the
- * upstream script signed. The list is the caller's to free. Unreadable files are skipped and counted in
- * *unreadable (may be NULL).
+ * Lists the issued certificates, oldest first. They come from issued/, and from the files cluster-NAME.crt,
+ * which are all that upstream's script keeps. The caller frees the list. Unreadable files are skipped, and
+ * counted in *unreadable unless that is NULL.
  */
 enum q_err certs_ca_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, size_t *unreadable,
                            struct q_failure *why);

@@ -122,7 +122,7 @@ static void choose_owner(struct certs_directory *directory, int parent, const ch
         directory->gid = group->gr_gid;
 }
 
-/* Names the holder of the lock on a file, "NAME (process PID)", as far as the kernel tells. */
+/* Describes the holder of a file's lock as "NAME (process PID)", or as "another program" if it is unknown. */
 static void find_holder(int fd, char text[HOLDER_SIZE])
 {
     FILE *locks = fopen("/proc/locks", "re");

@@ -71,12 +71,15 @@ enum q_err certs_directory_open(struct certs_directory *directory, const char *p
                                 const char *reader_group, struct q_failure *why);
 
 /*
- * Opens a directory for the *at() calls; -1 with errno. Root follows a link in the path only where nobody
- * else could have put it, and otherwise gets ELOOP. All functions here open their directories in this way.
+ * Opens a directory for the *at() calls. Returns its descriptor, or -1 with errno set. When run as root, it
+ * fails with ELOOP at any symbolic link that another user could have made. All functions here open their
+ * directories in this way.
  */
 int certs_directory_reach(const char *path);
 
-/* Takes only the writers' lock, for all directories in `parent`. Q_ERR_NOT_FOUND, Q_ERR_BUSY. */
+/*
+ * Takes the writers' lock for all stores in `parent`, without opening any. Fails like certs_directory_open().
+ */
 enum q_err certs_directory_lock(struct certs_directory *directory, const char *parent, struct q_failure *why);
 
 /* How long to wait for the lock. This is a variable so that tests can lower it. */
@@ -100,7 +103,10 @@ bool certs_directory_has(const struct certs_directory *directory, const char *na
 enum q_err certs_directory_read(const struct certs_directory *directory, const char *name,
                                 struct q_buf *bytes, struct q_failure *why);
 
-/* Decodes a file's certificates and key (NULL: not wanted). Leaves both untouched if there is no file. */
+/*
+ * Decodes the certificates and the key in a file. `certs` or `key` may be NULL if that part is not wanted. If
+ * the file does not exist, it returns Q_OK and leaves both untouched.
+ */
 enum q_err certs_directory_read_pem(const struct certs_directory *directory, const char *name,
                                     STACK_OF(X509) * *certs, EVP_PKEY **key, struct q_failure *why);
 
@@ -119,7 +125,7 @@ enum q_err certs_directory_publish(struct certs_directory *directory, const char
 enum q_err certs_directory_write_pem(struct certs_directory *directory, const char *name,
                                      struct certs_identity what, mode_t mode, struct q_failure *why);
 
-/* Removes a file; fine if there is none. */
+/* Removes a file. A missing file is not an error. */
 enum q_err certs_directory_remove(struct certs_directory *directory, const char *name, struct q_failure *why);
 
 /* Creates a subdirectory with CERTS_MODE_DIR unless it exists. Its files are addressed as "SUB/NAME". */

@@ -42,13 +42,16 @@ struct store_form {
     enum q_err (*load)(const struct certs_directory *directory, const struct store_owner *owner,
                        struct store_material *out, struct q_failure *why);
     /*
-     * Replaces the store's contents with `material`, which must have a CA. If `material` has no certificate
-     * for this host, the present one stays; otherwise the keys of pending requests are deleted. Repeating an
-     * interrupted call completes it.
+     * Replaces the store's contents with `material`, which must have a CA. If `material` has a certificate
+     * for this host, the keys of pending requests are deleted. If it has none, the store keeps its present
+     * certificate. Repeating an interrupted call completes it.
      */
     enum q_err (*save)(struct certs_directory *directory, const struct store_owner *owner,
                        const struct store_material *material, struct q_failure *why);
-    /* Finds the private key of `cert`: the node's key, or that of a pending request. Else Q_ERR_NOT_FOUND. */
+    /*
+     * Finds the private key of `cert`, which is the node's key or the key of a pending request. Returns
+     * Q_ERR_NOT_FOUND if there is none.
+     */
     enum q_err (*find_key)(const struct certs_directory *directory, X509 *cert, EVP_PKEY **key,
                            struct q_failure *why);
     /* Stores the private key of a pending certificate request. */
@@ -66,7 +69,7 @@ struct certs_store {
     struct store_material material; /* empty unless it was loaded */
 };
 
-/* Returns whether there is a store. Q_ERR_NOT_FOUND: no. Q_ERR_ACCESS: the caller may not look. */
+/* Returns Q_OK if the store exists, Q_ERR_NOT_FOUND if not, and Q_ERR_ACCESS if permission is denied. */
 enum q_err store_exists(const struct certs_place *place, const struct store_owner *owner,
                         struct q_failure *why);
 

@@ -33,9 +33,8 @@ static void leave_terminal(void)
 }
 
 /*
- * Drops root if another user can change the database. NSS trusts the files of its database, so root must not
- * open a database that another user can change. In that case the whole process becomes that user,
- * permanently.
+ * Drops root if another user can change the database, because NSS trusts the contents of its files. The whole
+ * process then becomes that user, permanently.
  */
 static enum q_err become_database_user(const char *dir, enum certs_access access, struct q_failure *why)
 {
@@ -124,7 +123,9 @@ static enum q_err put_own(struct nss_db *db, const struct certs_identity *own, c
     for (int i = 0; err == Q_OK && i < sk_X509_num(own->intermediates); i++) {
         X509 *cert = sk_X509_value(own->intermediates, i);
 
-        /* Storing our own certificate or a CA again as an intermediate would erase its nickname and trust. */
+        /*
+         * Skip our own certificate and the CAs. Storing them as intermediates would erase nickname and trust.
+         */
         if (!certs_same(cert, own->cert) && !certs_on_list(cert, own->ca_certs))
             err = nss_db_put_cert(db, cert, NULL, ",,", why);
     }

@@ -17,7 +17,10 @@
 
 enum q_err issued_add(struct certs_directory *directory, X509 *cert, struct q_failure *why);
 
-/* Returns whether this serial number is on record, or is too large to have been given out here. */
+/*
+ * Returns whether the certificate's serial number is on record. It also returns true for a number of more
+ * than 64 bits, which cannot be ours and needs no record.
+ */
 bool issued_has_number(const struct certs_directory *directory, const X509 *cert);
 
 /* Reads the first certificate in a file, for the caller to free. NULL if there is none, or on an error. */

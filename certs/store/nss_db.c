@@ -274,7 +274,10 @@ enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, con
         bool named =
             nickname != NULL && n->cert->nickname != NULL && strcmp(n->cert->nickname, nickname) == 0;
 
-        /* A CA may have lost its trust already, in an interrupted change. */
+        /*
+         * Recognise a CA by its certificate, not by its trust flags, which an interrupted change may have
+         * removed.
+         */
         if ((named || CERT_IsCACert(n->cert, NULL)) && !on_list(n->cert, keep) &&
             SEC_DeletePermCertificate(n->cert) != SECSuccess)
             err = fail_nss(why, db, "Cannot remove a certificate from");

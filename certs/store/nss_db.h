@@ -28,8 +28,8 @@ enum nss_db_access {
 enum q_err nss_db_open(const char *dir, enum nss_db_access mode, struct nss_db **out, struct q_failure *why);
 
 /*
- * Closes the database; everything is in its files afterwards. Returns `err`, the result of the caller's work
- * with it, or Q_ERR_IO if that was Q_OK and NSS cannot shut down.
+ * Closes the database, which flushes all changes to its files. `err` is the caller's result so far, and is
+ * returned unchanged, except that Q_OK becomes Q_ERR_IO if NSS cannot shut down.
  */
 enum q_err nss_db_close(struct nss_db *db, enum q_err err, struct q_failure *why);
 
@@ -47,8 +47,9 @@ enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert,
 enum q_err nss_db_find_key(struct nss_db *db, const X509 *cert, EVP_PKEY **key, struct q_failure *why);
 
 /*
- * Lists the certificates trusted to sign servers (flag 'C') or clients ('T'), or the intermediates (0), which
- * have neither trust nor a key. In the order of the database, but first_nickname (may be NULL) comes first.
+ * Lists certificates by their trust. `flag` is 'C' for CAs that may sign servers, 'T' for CAs that may sign
+ * clients, or 0 for intermediates, which have neither trust nor a key. The list is in the database's order,
+ * except that the certificate named first_nickname comes first. first_nickname may be NULL.
  */
 enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname, STACK_OF(X509) * *out,
                        struct q_failure *why);
@@ -56,10 +57,12 @@ enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname,
 /* ---- writing ------------------------------------------------------------------------------------------- */
 
 /*
- * Stores the certificate under that nickname (NULL: one made from its subject), with that trust: "CTu,u,u"
- * and the like, see certutil(1). An existing certificate is changed in place: key4.db holds the signatures of
- * the trust flags in cert9.db, so a reader with the new key4.db and the old cert9.db would not trust one that
- * was removed and added again. No two subjects can share a nickname, not even for a moment.
+ * Stores a certificate. If `nickname` is NULL, it is derived from the subject. Two subjects can never share a
+ * nickname, not even for a moment. `trust` is a string such as "CTu,u,u"; see certutil(1).
+ *
+ * An existing certificate is updated in place, and not removed and added again. That matters because key4.db
+ * holds the signatures of the trust flags in cert9.db. A reader that has the new key4.db and the old cert9.db
+ * would not trust a certificate that was added again.
  */
 enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, const char *trust,
                            struct q_failure *why);
@@ -68,11 +71,14 @@ enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, 
 enum q_err nss_db_put_key(struct nss_db *db, const EVP_PKEY *key, const char *nickname,
                           struct q_failure *why);
 
-/* Removes CAs, and certificates with this nickname (may be NULL), unless they are in `keep`. Keys stay. */
+/*
+ * Removes all CAs, and all certificates with this nickname, except those in `keep`. `nickname` may be NULL.
+ * No keys are removed.
+ */
 enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, const char *nickname,
                              struct q_failure *why);
 
-/* Removes the private keys that no certificate of the database belongs to; *count: how many. */
+/* Removes the private keys that belong to no certificate in the database, and sets *count to their number. */
 enum q_err nss_db_drop_idle_keys(struct nss_db *db, unsigned *count, struct q_failure *why);
 
 #endif

@@ -45,7 +45,10 @@ struct certs_place {
 #define CERTS_PEM_NODE "node.pem"        /* node: certificate, then intermediates, then key */
 #define CERTS_PEM_PENDING_KEY "node.key" /* node: the key of a pending request */
 
-/* Writes "DIR/NAME" into path and returns it. A truncated path is still too long for any system call. */
+/*
+ * certs_path() writes "DIR/NAME" into `path`, and returns `path`. Truncation needs no check, because a
+ * truncated path is still too long for any system call.
+ */
 #define CERTS_PATH_SIZE (PATH_MAX + 1)
 const char *certs_path(const char *dir, const char *name, char path[CERTS_PATH_SIZE]);
 
@@ -57,8 +60,8 @@ void certs_place_choose(bool pem, const char *nss_dir, const char *pem_dir, stru
 
 /*
  * Determines where a daemon loads its credentials from. Files that `pem` names take precedence. Otherwise the
- * source is the database `nss`, except that the default PEM files replace a default database that does not
- * exist. `source` borrows the paths.
+ * source is the database `nss`. But if that is the default database and is missing, the default PEM files are
+ * used if they exist. `source` borrows the paths.
  */
 void certs_place_source(enum tls_role role, const struct tls_source_nss *nss,
                         const struct tls_source_pem *pem, struct tls_credentials_source *source);

@@ -35,7 +35,10 @@ bool revoked_covers(const struct revocation *revocation, const struct tls_peer_n
     struct revocation_subject subject = {
         .node = peer->node, .identity = peer->cluster, .made_ms = certs_serial_made_ms(peer->serial)};
 
-    /* Serial 0 stands for an oversized number from an external CA, which contains no time of issue. */
+    /*
+     * A certificate with serial 0 is never covered. That value stands for an oversized serial number from an
+     * external CA, which contains no time of issue.
+     */
     for (size_t i = 0; peer->serial != 0 && i < peer->count; i++) {
         subject.cluster = peer->names[i];
         if (revocation_covers(revocation, &subject))

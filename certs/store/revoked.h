@@ -10,8 +10,10 @@
 #include "certs/logic/revocations.h"
 #include "common/tls/peer_names.h"
 
-/* Reads the list in this directory; no file means an empty list. Q_ERR_INVALID: damaged; then *out is
- * empty. */
+/*
+ * Reads the list in this directory. A missing file gives an empty list. If the file is damaged, it returns
+ * Q_ERR_INVALID, and *out is empty.
+ */
 enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why);
 
 /* Returns whether the revocation covers the peer's certificate, under any of the certificate's names. */

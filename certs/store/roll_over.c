@@ -63,8 +63,9 @@ enum q_err roll_over_begin(struct certs_ca *a, const struct certs_ca_params *par
 }
 
 /*
- * Drops the former CAs: those with our name, and the issuer of the arbiter's certificate `own`, which may
- * have been made by hand under any name. Somebody else's CA that was put beside them stays.
+ * Removes the former CAs from the list. Those are the CAs named CERTS_CA_NAME, and the issuer of the
+ * arbiter's certificate `own`, which may have been made by hand under any name. The signing CA stays, and so
+ * does any unrelated CA.
  */
 static void drop_former(STACK_OF(X509) * ca_certs, X509 *own)
 {

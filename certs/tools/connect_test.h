@@ -49,7 +49,10 @@ struct connect_test_params {
 enum q_err connect_test_run(const struct connect_test_params *params, struct connect_test_result *result,
                             struct q_failure *why);
 
-/* Loads a node's certificate as its device does, even if it has expired. See tls_credentials_unref. */
+/*
+ * Loads a node's certificate as its device does, even if it has expired. Release *out with
+ * tls_credentials_unref().
+ */
 enum q_err connect_test_credentials(const struct certs_place *place, struct tls_credentials **out,
                                     struct q_failure *why);
 

@@ -221,8 +221,9 @@ static int import_packed(const struct node_certutil *call)
 /* --- --renew --------------------------------------------------------------------------------------- */
 
 /*
- * Without --host, a renewal goes to the arbiter in corosync.conf. Returns NULL, or a message that says why
- * that is not possible. Of several arbiters, only the administrator knows which one issues the certificates.
+ * Takes the arbiter's host and port from corosync.conf, for a renewal without --host. Returns NULL, or an
+ * error message. It fails if several arbiters are listed, because only the administrator knows which one
+ * issues the certificates.
  */
 static const char *use_configured_arbiter(const struct node_certutil *call, char host[CONF_VALUE_SIZE],
                                           struct join_params *params)

@@ -43,7 +43,10 @@ static void fingerprint(const X509 *cert, char text[FINGERPRINT_SIZE])
         OPENSSL_buf2hexstr_ex(text, FINGERPRINT_SIZE, NULL, digest, length, ':');
 }
 
-/* Gets the fingerprint of the listed CA that signed `cert`, or "". Names would not do: CAs may share one. */
+/*
+ * Gets the fingerprint of the listed CA that signed `cert`, or "" if there is none. The issuer's name would
+ * be ambiguous, because several CAs can have the same name.
+ */
 static void issuer_fingerprint(const struct listing *listing, X509 *cert, char text[FINGERPRINT_SIZE])
 {
     text[0] = '\0';

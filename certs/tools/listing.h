@@ -27,13 +27,13 @@ struct listing {
 
 void listing_begin(struct listing *listing, bool json);
 
-/* Lists a certificate, unless it is NULL. `role` is "authority", "arbiter" or "cluster". */
+/* Lists a certificate, unless it is NULL. `role` says what it is for, such as "arbiter" or "cluster". */
 void listing_add(struct listing *listing, const char *role, X509 *cert);
 
-/* Lists for whom a code was made, and what has become of it. Call it after all certificates. */
+/* Lists an invitation, with its cluster, node and state. Call it after all certificates have been added. */
 void listing_add_invitation(struct listing *listing, const struct invitation *invitation);
 
-/* Completes and flushes the listing. Returns false if standard output is gone, or there is no memory. */
+/* Completes and flushes the listing. Returns false if writing to standard output has failed. */
 bool listing_end(struct listing *listing);
 
 #endif

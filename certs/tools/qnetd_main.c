@@ -103,8 +103,10 @@ static void add_host_name(struct qnetd_certutil *call)
         (void)add_server_name(call, name);
 }
 
-/* Files created before the daemon's user exists are readable only by root, and the daemon then fails to start
- * for an obscure reason. */
+/*
+ * Returns false if root runs this before the daemon's user exists. The new files would then be readable only
+ * by root, and the daemon would fail to start for an obscure reason.
+ */
 static bool daemon_has_user(void)
 {
     return geteuid() != 0 || arbiter_data_dir() != NULL || getpwnam(INVITATIONS_USER) != NULL;
@@ -120,7 +122,10 @@ static enum q_err withdraw_codes(struct q_failure *why)
     if (access(INVITATIONS_DIR, F_OK) != 0)
         return Q_OK;
     err = invitations_open(&directory, why);
-    /* We now run as the arbiter's user. Codes that this user cannot read cannot be redeemed either. */
+    /*
+     * Ignore a directory that the arbiter's user, which we now are, may not open. Its codes cannot be
+     * redeemed.
+     */
     if (err == Q_ERR_ACCESS && certs_dropped_root)
         return Q_OK;
     if (err != Q_OK)
@@ -370,7 +375,7 @@ static void take_server_name(void *call, const char *argument)
                             "\"%s\" is not a host name or address, or there are too many names", argument));
 }
 
-/* Exits if the data directory is unusable. Only the operations that create a store may create it. */
+/* Exits if the data directory is unusable. With -i or --import, a missing directory is created. */
 static void check_data_dir(int operation)
 {
     bool creates = operation == 'i' || operation == COMMON_IMPORT;
@@ -390,7 +395,7 @@ int main(int argc, char **argv)
     const struct option_row rows[] = {
         {'i', .select = &call.common.operation},
         {'s', .select = &call.common.operation},
-        {'G', .name = NULL}, /* nothing is ever group writable */
+        {'G', .name = NULL}, /* accepted, but ignored: files are never group writable */
         {'c', .text = &call.file},
         {'n', .text = &call.name},
         {0, "days", .take = take_days, .context = &call},

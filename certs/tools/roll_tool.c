@@ -104,7 +104,10 @@ static enum q_err count_waiting(const struct certs_ca *ca, const struct certs_pl
 
 /* ---- steps --------------------------------------------------------------------------------------------- */
 
-/* Names the nodes that finishing the rollover would lock out. Q_ERR_BUSY if there are any, unless forced. */
+/*
+ * Prints the nodes that would be locked out if the rollover finished now. If there are any, it fails with
+ * Q_ERR_BUSY, unless `force` is set.
+ */
 static enum q_err check_ready(const struct certs_ca *ca, const struct certs_place *place, bool force,
                               struct q_failure *why)
 {

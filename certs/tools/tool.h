@@ -42,8 +42,9 @@ struct certutil_options {
 };
 
 /*
- * Makes new files private and output line-buffered, and reads the shared options and the tool's own. Call it
- * once, at the start of main. It may exit, like options_read. Only -Q takes further words.
+ * Sets up a certificate tool: makes new files private, makes stdout line-buffered, and parses the shared
+ * options and the tool's `own`. Call it once, at the start of main(). It exits after a usage error, which
+ * includes operands for any operation but -Q.
  */
 void tool_init(struct certutil_options *call, const struct option_row *own, int argc, char **argv);
 
@@ -60,7 +61,7 @@ bool tool_read_file(const char *path, struct q_buf *bytes);
 /* Reads and decodes a file's certificates or, if `certs` is NULL, its key. Returns the exit status. */
 int tool_decode_file(const char *path, STACK_OF(X509) * *certs, EVP_PKEY **key);
 
-/* Returns whether -n was given and can be a cluster's name; if not, says why. */
+/* Returns whether the argument of -n is present and a valid cluster name. If not, it prints why. */
 bool tool_check_name(const char *name);
 
 #endif

@@ -10,7 +10,10 @@
 #include "certs/x509/identity.h"
 #include "certs/store/place.h"
 
-/* Reads an identity, for the caller to free. Returns TOOL_OK, or prints why not and returns the status. */
+/*
+ * Reads the certificate, key and CA files into *out, which the caller frees. Returns TOOL_OK, or prints an
+ * error and returns the exit status.
+ */
 int transfer_read(const struct transfer_files *files, struct certs_identity *out);
 
 /* Chooses the stores to convert from and to, where `to_form` is "pem" or "nss". Returns the exit status. */

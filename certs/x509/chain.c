@@ -92,7 +92,10 @@ static enum q_err report(int code, X509 *at, struct q_failure *why)
                   tls_flaw_text(code, at), remedy(code));
 }
 
-/* Like the daemons, accepts a certificate that is not yet valid (common/tls/expiry.h), and a bare CA. */
+/*
+ * A verify callback that tolerates what the daemons tolerate: a certificate that is not valid yet
+ * (common/tls/expiry.h), and a CA without extensions (common/tls/bare_ca.h).
+ */
 static int on_finding(int ok, X509_STORE_CTX *context)
 {
     return ok || X509_STORE_CTX_get_error(context) == X509_V_ERR_CERT_NOT_YET_VALID ||

@@ -15,8 +15,8 @@
 enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failure *why);
 
 /*
- * Checks the identity's certificate against its CAs, with the help of its intermediates, as the arbiter
- * checks a client. Q_ERR_INVALID, or Q_ERR_EXPIRED if nothing is wrong but that a certificate has expired.
+ * Verifies the identity's certificate against its CAs and intermediates, as the arbiter verifies a client.
+ * Returns Q_ERR_EXPIRED if expiry is the only problem, and Q_ERR_INVALID for any other flaw.
  */
 enum q_err chain_check_client(const struct certs_identity *identity, struct q_failure *why);
 
@@ -27,8 +27,9 @@ enum q_err chain_check_server(const struct certs_identity *identity, struct q_fa
 enum q_err chain_check_name(X509 *cert, const char *cluster_name, struct q_failure *why);
 
 /*
- * Returns whether the identity's certificates are intact, but of a kind that is not accepted in this role;
- * then `why` names the field. The identity must have a certificate and a CA. Names and times are not checked.
+ * Returns whether a daemon in this role would refuse the identity's certificates although they are intact,
+ * for example because a key is too short. `why` then names the field. The identity must have a certificate
+ * and a CA. Names and times are not checked.
  *
  * Unlike the checks above, this applies OpenSSL's security level, as the daemons do. The tools must still
  * work with a weak CA, so that it can be backed up and replaced.

@@ -21,7 +21,7 @@ static int no_password(char *buf, int size, int writing, void *context)
     return -1;
 }
 
-/* Decodes an object of this type that takes up all the bytes. NULL if they are anything else. */
+/* Decodes one DER object of this type. Returns NULL if that fails, or if any bytes are left over. */
 static void *der_object(const ASN1_ITEM *type, const void *bytes, size_t size)
 {
     const unsigned char *at = bytes;
@@ -48,7 +48,7 @@ static bool contains(const void *bytes, size_t size, const char *text)
     return memmem(bytes, size, text, strlen(text)) != NULL;
 }
 
-/* Describes the file's actual contents, for a user who gave the wrong one. */
+/* Describes what a file really contains, for the error message when the user has named the wrong file. */
 static const char *what_it_is(const void *bytes, size_t size)
 {
     X509 *cert = der_object(ASN1_ITEM_rptr(X509), bytes, size);

@@ -18,7 +18,7 @@
 
 /* Larger files are rejected. */
 #define CERTS_FILE_SIZE_MAX ((size_t)1 << 20)
-/* More certificates in one file than any chain or list of CAs needs. */
+/* The limit on certificates in one file. No real chain or list of CAs needs that many. */
 #define CERTS_PER_FILE_MAX 32
 
 /* Decodes one or more certificates, in the order of the file. `name` is the file's name, for messages. */

@@ -22,8 +22,8 @@ enum q_err certs_encode_pem_key(const EVP_PKEY *key, struct q_buf *out, struct q
 enum q_err certs_encode_request(const X509_REQ *request, bool pem, struct q_buf *out, struct q_failure *why);
 
 /*
- * Appends the certificate as certutil exports it: readable text, an empty line, then PEM whose lines end in
- * CR LF, which pcs compares with what the database exports.
+ * Appends the certificate as certutil exports it: readable text, an empty line, and PEM with CR LF line ends.
+ * The line ends matter, because pcs compares this PEM with an export from the database.
  */
 enum q_err certs_encode_exported(const X509 *cert, struct q_buf *out, struct q_failure *why);
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Upstream's procedure, and so pcs, carries a node's key in a PKCS #12 file with an empty password. The key
- * derivation for such a file's checksum is not in OpenSSL's FIPS provider. Without a password it protects
- * nothing anyway, so the certificate tool reads and writes these files with the default provider. Not for
- * programs with threads.
+ * Suspends FIPS mode while a PKCS #12 file is read or written. This is not thread-safe.
+ *
+ * Upstream's procedure, which pcs uses, carries a node's key in such a file, with an empty password.
+ * OpenSSL's FIPS provider lacks the key derivation for the file's checksum. Without a password that checksum
+ * protects nothing, so using the default provider does no harm.
  */
 #ifndef QUORATE_CERTS_X509_FIPS_H
 #define QUORATE_CERTS_X509_FIPS_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node's credentials: certificate, private key, the intermediates to send along, and the CAs to
- * trust. A value that owns its members; any of them may be NULL where a function says so. The owner frees it
- * with certs_identity_fini.
+ * The credentials of a node or an arbiter: certificate, private key, intermediates and trusted CAs. The
+ * struct owns its members, which certs_identity_fini() frees. Each function says which members may be NULL.
  */
 #ifndef QUORATE_CERTS_IDENTITY_H
 #define QUORATE_CERTS_IDENTITY_H

@@ -90,7 +90,10 @@ static bool add_to_name(X509_NAME *name, const char *field, const char *text)
                                       (int)strlen(text), -1, 0) == 1;
 }
 
-/* Makes the name OU=unit,CN=common_name, without a NULL unit or an empty common name. NULL on failure. */
+/*
+ * Builds the name OU=unit,CN=common_name. A NULL unit or an empty common name is left out. Returns NULL on
+ * failure.
+ */
 static X509_NAME *new_subject(const char *unit, const char *common_name)
 {
     X509_NAME *name = X509_NAME_new();
@@ -180,8 +183,9 @@ static enum q_err set_names(struct making *m)
 }
 
 /*
- * Returns `now`, or the issue time of `cert` if `cert` is not valid yet, which shows that our clock is
- * behind. Otherwise a new certificate with a short lifetime could be expired from the start.
+ * Corrects `now` for a clock that is behind. If `cert` is not valid yet, it returns the time when `cert` was
+ * issued, and otherwise `now`. Without this, a new certificate with a short lifetime could be expired from
+ * the start.
  */
 static int64_t not_earlier_than(const X509 *cert, int64_t now)
 {
@@ -331,7 +335,7 @@ static enum q_err add_extensions(struct making *m)
         err = add_extension(m, &context, extension->name, extension->value);
     if (err == Q_OK)
         err = add_extension(m, &context, "subjectKeyIdentifier", "hash");
-    /* A CA made by upstream's script has no key identifier to refer to. */
+    /* Refer to the CA's key identifier only if it has one. A CA from upstream's script does not. */
     if (err == Q_OK && m->signer->cert != NULL && X509_get0_subject_key_id(m->signer->cert) != NULL)
         err = add_extension(m, &context, "authorityKeyIdentifier", "keyid:always");
     return err == Q_OK && m->order->kind != CERTS_KIND_CA ? add_names(m) : err;

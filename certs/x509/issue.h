@@ -58,14 +58,16 @@ enum q_err certs_key_new(enum certs_kind kind, EVP_PKEY **out, struct q_failure 
  */
 enum q_err certs_key_check(EVP_PKEY *key, struct q_failure *why);
 
-/* Makes a PKCS #10 request with CN=common_name ("": none) and OU=node_name (NULL: none), signed by key. */
+/*
+ * Creates a PKCS #10 request, signed with `key`. Its subject has CN=common_name, unless that is empty, and
+ * OU=node_name, unless that is NULL.
+ */
 enum q_err certs_request_new(EVP_PKEY *key, const char *common_name, const char *node_name, X509_REQ **out,
                              struct q_failure *why);
 
 /*
- * Extracts the public key of a request, if its signature shows that the requester has the private one, and
- * certs_key_check accepts it. Nothing else of the request is looked at. Q_ERR_INVALID: the request is
- * refused.
+ * Extracts the public key from a request, and ignores the request's other contents. Fails with Q_ERR_INVALID
+ * if certs_key_check() refuses the key, or if the request is not signed with the matching private key.
  */
 enum q_err certs_request_key(X509_REQ *request, EVP_PKEY **out, struct q_failure *why);
 
