@@ -26,7 +26,7 @@ bool fencing_has_failed(const struct state *state, const xmlNode *node)
     events = xml_select(state->status, "/*//fence_event[@status!='pending' and @action!='on']");
     failed = xml_has(xml_find(events, "target", xml_attribute(node, "name")), "status", "failed");
     xmlXPathFreeNodeSet(events);
-    /* Without a fence device, Pacemaker does not even try. */
+    /* Without a fence device, Pacemaker does not even try to fence. That counts as a failure too. */
     return failed || (needs_device(state) && !xml_exists(state->cib, FENCE_DEVICES));
 }
 
@@ -46,8 +46,8 @@ static bool retries_in_vain(const xmlNode *history)
 }
 
 /*
- * Adds an issue for each fence device that has failed. A device that runs on another node now counts too:
- * that node may be the one to be fenced.
+ * Adds an issue for each fence device that has failed on a node. This applies even if the device now runs on
+ * another node, because that other node may be the one that has to be fenced.
  */
 static void add_failed_devices(const struct state *state, json_t *issues)
 {
@@ -100,8 +100,9 @@ static bool lists_real_device(const struct state *state, xmlDoc *list)
 /*
  * Adds an issue for each node that the fencer cannot fence. Returns false if the fencer does not answer.
  *
- * The local fencer knows only the devices that this node may use, which is conclusive with two nodes. In a
- * larger cluster a third node may have a device, so nodes that are in any host list are skipped.
+ * The local fencer knows only the devices that this node may use. With two nodes, no other device matters. In
+ * a larger cluster, a third node may have a suitable device, so we skip the nodes that are in any device's
+ * host list.
  */
 static bool ask_fencer(const struct state *state, json_t *issues)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The forecast says which services would be lost with a node. It is expensive, so the probe makes one only
- * on request, and keeps it in a file. Every other run repeats it, and says whether a new one is due.
+ * on request, and keeps it in a file. All other runs report the saved forecast, and say whether a new one is
+ * due.
  */
 #include <fcntl.h>
 #include <stdlib.h>
@@ -17,7 +18,10 @@
 
 #define KEPT SERVICES_DIRECTORY "/forecast"
 #define PAUSE_MS 60000
-/* The pause after a forecast is this multiple of its duration, but at least PAUSE_MS. */
+/*
+ * The next forecast is due after this multiple of the last one's duration, or after PAUSE_MS if that is
+ * longer.
+ */
 #define PAUSE_FACTOR 20
 #define OVERDUE_MS 120000
 /* A forecast is renewed after this long even if nothing has changed, since rules may depend on the time. */

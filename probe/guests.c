@@ -28,7 +28,10 @@ struct guest {
     /* The nodes to which HA might move the guest. HA ignores storage when it chooses. */
     uint64_t targets;
     uint64_t has_disks; /* the nodes that can reach all of the guest's disks */
-    /* The cause to report if something that is not evaluated may tie the guest to its node, or NULL. */
+    /*
+     * If the guest has a setting that we cannot evaluate, and that may tie it to its node, this is the cause
+     * to report. Otherwise it is NULL.
+     */
     const char *doubt;
 };
 
@@ -75,7 +78,10 @@ static uint64_t nodes_in(const struct cluster *cluster, const char *list)
 
 /* ---- groups and rules ---- */
 
-/* Narrows the targets to the nodes of a group or rule. Unless that is strict, HA falls back on the others. */
+/*
+ * Narrows guest->targets to the nodes of an HA group or rule. If none of those nodes is a target and the rule
+ * is not strict, HA falls back on the other nodes, so the targets stay as they are.
+ */
 static void apply_affinity(const struct cluster *cluster, const json_t *rule, struct guest *guest)
 {
     uint64_t preferred = guest->targets & nodes_in(cluster, text(rule, "nodes"));
@@ -105,7 +111,10 @@ static void apply_rules(const struct cluster *cluster, struct guest *guest)
 
 /* ---- disks and devices ---- */
 
-/* Returns the nodes that have a replica. A job changes direction when the guest moves to its target. */
+/*
+ * Returns the nodes that have a replica of the guest. If the guest has moved to the target of a replication
+ * job, the job runs in reverse, so the replica is on the job's source.
+ */
 static uint64_t replicas_of(const struct cluster *cluster, const struct guest *guest)
 {
     uint64_t nodes = 0;
@@ -187,8 +196,8 @@ static void apply_configuration(const struct cluster *cluster, struct guest *gue
 /* ---- the forecast ---- */
 
 /*
- * Returns the cause that keeps the guest from moving to another node, or NULL if it can move or there is no
- * other node. `is_stopped_first` says that HA would not even try to move it.
+ * Returns the cause that keeps the guest from moving to another node. Returns NULL if the guest can move, or
+ * if there is no other node. Pass `is_stopped_first` if HA would stop the guest instead of moving it.
  */
 static const char *find_blocker(const struct cluster *cluster, const char *name, const char *node,
                                 bool is_stopped_first)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Lists what each of Pacemaker's services does on each node, and when it has last failed there. These are the
- * facts from which common/probe/tracker.h decides whether a service is proven.
+ * facts from which common/probe/tracker.h decides whether a service has been shown to work.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,8 +27,9 @@ static bool is_start_or_promotion(const xmlNode *operation)
 }
 
 /*
- * Returns the shortest interval of the monitors that have run since the instance last changed its role, or 0.
- * Unlike the configuration, the history has Pacemaker's own choice among roles, templates and defaults.
+ * Returns the shortest interval of the monitors that have succeeded since the instance last changed its role,
+ * or 0 if there are none. We read the history instead of the configuration, because there Pacemaker has
+ * already applied roles, templates and defaults.
  */
 static long long shortest_monitor_s(const xmlNode *history)
 {
@@ -51,7 +52,10 @@ static void make_key(const xmlNode *resource, const xmlNode *node, char key[KEY_
     snprintf(key, KEY_SIZE, "%s %s", resource_id(resource).text, xml_attribute(node, "name"));
 }
 
-/* Returns a new object with the shortest monitor interval for each key of make_key(). */
+/*
+ * Returns a new object that maps each pair of resource and node (see make_key()) to its shortest monitor
+ * interval in seconds.
+ */
 static json_t *map_monitors(const struct state *state)
 {
     xmlNodeSet *histories = xml_select(state->status, "/*/node_history/node/resource_history");
@@ -88,7 +92,8 @@ static int longest_timeout_s(xmlDoc *cib, const char *path)
 }
 
 /*
- * Returns an operation's timeout from the resource, its template or the defaults. crm_mon does not show it.
+ * Looks up an operation's timeout in the CIB, because crm_mon does not show it. Tries the resource, then its
+ * template, and then the defaults.
  */
 static int operation_timeout_s(const struct state *state, const xmlNode *resource, const char *action)
 {

@@ -7,7 +7,7 @@
 
 static void describe_this_host(json_t *answer)
 {
-    /* cron's $PATH lacks Pacemaker's tools. */
+    /* Set our own $PATH, because the $PATH of a cron job does not include Pacemaker's tools. */
     setenv("PATH", "/usr/sbin:/usr/local/sbin:/usr/bin:/usr/local/bin", true);
     if (!proxmox_describe(answer))
         (void)pacemaker_describe(answer);
@@ -23,7 +23,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "%s takes no arguments. See SERVICES in quorate(8).\n", argv[0]);
         return EXIT_FAILURE;
     }
-    setenv("TZ", "UTC0", true); /* crm_mon prints local times, without their zone */
+    /* Make crm_mon print its times in UTC. It uses local time, and does not name the zone. */
+    setenv("TZ", "UTC0", true);
     answer = json_object();
     /* CIB_file names a saved Pacemaker state. The answer must then not depend on what this host runs. */
     if (getenv("CIB_file") != NULL)

@@ -20,7 +20,8 @@
 #define WEIGHT_PRIORITY 1000000000LL
 
 /*
- * Why a node cannot take services, for the JSON members "unavailable" and "reason". Both are NULL if it can.
+ * Why a node cannot take services. The fields become the JSON members "unavailable" and "reason". Both are
+ * NULL if the node is available.
  */
 struct unavailability {
     const char *text, *reason;

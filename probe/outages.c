@@ -148,8 +148,8 @@ static const struct {
 };
 
 /*
- * Adds an ID to a set whose values name the reason why each member is in it. The first reason stays. Does
- * nothing if `reason` is NULL.
+ * Adds an ID to a set, and stores with it the reason why it is a member. If the ID is already a member, it
+ * keeps its first reason. Does nothing if `reason` is NULL.
  */
 static void inherit(json_t *set, const char *id, json_t *reason)
 {
@@ -164,7 +164,7 @@ static void inherit_with_parents(json_t *set, const xmlNode *resource, json_t *r
         inherit(set, resource_id(at).text, reason);
 }
 
-/* Adds to `excused` the IDs that refer to an ID in `off`. */
+/* Adds to `excused` each resource that depends, through a constraint, on an ID in `off`. */
 static void follow_references(xmlDoc *cib, bool may_guess, const json_t *off, json_t *excused)
 {
     for (size_t k = 0; k < ARRAY_COUNT(references); k++) {
@@ -182,7 +182,10 @@ static void follow_references(xmlDoc *cib, bool may_guess, const json_t *off, js
     }
 }
 
-/* Adds to `excused` the IDs that are in one set constraint with an ID in `off`. The dependency is a guess. */
+/*
+ * Adds to `excused` each resource that shares a set constraint with an ID in `off`. We only guess that the
+ * resource depends on that ID.
+ */
 static void follow_sets(xmlDoc *cib, const json_t *off, json_t *excused)
 {
     xmlNodeSet *members =
@@ -199,7 +202,10 @@ static void follow_sets(xmlDoc *cib, const json_t *off, json_t *excused)
     xmlXPathFreeNodeSet(members);
 }
 
-/* Returns the reason that the resource inherits through a constraint or its place in a group, or NULL. */
+/*
+ * Returns the reason why the resource need not be running, or NULL. There is a reason if the resource or one
+ * of its parents is in `excused`, or if the previous member of its group is in `off`.
+ */
 static json_t *find_excuse(const xmlNode *resource, const json_t *off, const json_t *excused)
 {
     for (const xmlNode *at = resource; !xml_is_element(at, "resources"); at = at->parent) {
@@ -321,7 +327,10 @@ long long history_last_failure(const xmlNode *history)
     return timegm(&fields);
 }
 
-/* Returns a node on which the resource may be tried again, although it has failed there often; or NULL. */
+/*
+ * Returns a node on which the resource has failed often and recently, but has not reached its
+ * migration-threshold. Returns NULL if there is none.
+ */
 static const xmlNode *find_frequent_failures(const struct state *state, const xmlNode *resource)
 {
     for (int i = 0; i < state->nodes->nodeNr; i++) {
@@ -384,7 +393,10 @@ static struct explanation explain(const struct state *state, const xmlNode *reso
     return (struct explanation){"starting", NULL, true};
 }
 
-/* Returns whether the resource itself has failed, so that depending on a disabled resource is no excuse. */
+/*
+ * Returns whether the resource or its node has failed. Such a resource gets an issue even if it depends on a
+ * disabled resource.
+ */
 static bool is_broken_itself(const struct state *state, const xmlNode *resource)
 {
     return find_ban(state, resource) != NULL || resource_has_failed(resource) ||

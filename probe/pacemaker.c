@@ -96,7 +96,7 @@ bool cib_has_watchdog_fencing(const xmlNodeSet *options)
 {
     int wait_s = watchdog_wait_s(options);
 
-    /* Pacemaker refuses to run with a positive watchdog timeout but without SBD. */
+    /* A positive timeout implies that SBD runs, because Pacemaker would refuse to run otherwise. */
     return wait_s > 0 || (wait_s < 0 && access(Q_RUNDIR "/sbd.pid", F_OK) == 0);
 }
 
@@ -201,8 +201,8 @@ const xmlNode *state_host_of(const struct state *state, const xmlNode *place)
 }
 
 /*
- * Maps each resource to its group, clone or bundle, and each numbered instance to its resource. Only the
- * status has the resources that Pacemaker makes for a bundle.
+ * Maps each resource to its group, clone or bundle, and each numbered instance to its resource. It reads
+ * crm_mon's output, because the CIB's configuration lacks the resources that Pacemaker creates for a bundle.
  */
 static json_t *map_configured(const struct state *state)
 {
@@ -294,7 +294,7 @@ static json_t *list_nodes(const struct state *state)
     return nodes;
 }
 
-/* Finds this node by the ID that the device gives, because Pacemaker's name for it need not be the host's. */
+/* Prefers the node ID in the environment, because Pacemaker's node name may differ from the host name. */
 const xmlNode *state_own_node(const struct state *state)
 {
     const char *id = getenv("QUORATE_NODE_ID");
@@ -380,7 +380,10 @@ static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
     return 0;
 }
 
-/* Returns whether Pacemaker has nothing left to do. A state file has no controller that could be asked. */
+/*
+ * Returns whether Pacemaker has nothing left to do. A saved state (CIB_file) has no controller to ask, so it
+ * counts as idle if no operation is pending.
+ */
 static bool is_idle(const struct state *state)
 {
     const xmlNode *dc = xml_find(state->nodes, "is_dc", "true");
@@ -436,7 +439,10 @@ static const char *make_forecast(const void *context, json_t *issues)
 {
     const struct state *state = context;
 
-    /* Pacemaker may start nothing until it has probed the resources on a joining node. */
+    /*
+     * Give no forecast for a shutdown while a node is joining. Pacemaker might not start anything until it
+     * has probed the resources on that node.
+     */
     if (forecast_is_for("shutdown") && xml_find(state->nodes, "pending", "true") != NULL)
         return "A node has not joined Pacemaker yet.";
     if (!fencing_forecast(state, issues))
@@ -444,7 +450,10 @@ static const char *make_forecast(const void *context, json_t *issues)
     return simulate_losses(state, issues) ? NULL : "Pacemaker's crm_simulate has failed.";
 }
 
-/* Returns whether something other than DRBD is promoted. Only DRBD's scores say how good a replica is. */
+/*
+ * Returns whether a resource other than DRBD is promoted. We cannot check the replicas of such a resource,
+ * because only DRBD's promotion scores tell us how good a replica is.
+ */
 static bool has_unchecked_replicas(const struct state *state)
 {
     for (int i = 0; i < state->resources->nodeNr; i++) {

@@ -64,8 +64,9 @@ bool cib_has_watchdog_fencing(const xmlNodeSet *options);
 bool cib_same_resource(const char *one, const char *other);
 
 /*
- * Returns one of META_ATTRIBUTES, or "" if it is not set. A resource inherits from its template, its group,
- * clone or bundle, and the defaults, in this order.
+ * Returns the value of a meta attribute, or "" if it is not set. `name` must be listed in META_ATTRIBUTES. A
+ * resource inherits first from its template, then from its group, clone or bundle, and last from the
+ * defaults.
  */
 const char *cib_meta(const struct state *state, const xmlNode *resource, const char *name);
 #define META_ATTRIBUTES "priority allow-unhealthy-nodes is-managed maintenance promoted-max master-max"
@@ -73,7 +74,10 @@ const char *cib_meta(const struct state *state, const xmlNode *resource, const c
 /* Returns whether the resource's own meta attributes put it in maintenance or make it unmanaged. */
 bool state_is_unmanaged(const struct state *state, const xmlNode *resource);
 
-/* Returns whether Pacemaker has quorum and a designated controller. A state file needs no controller. */
+/*
+ * Returns whether Pacemaker has quorum and a designated controller. For a saved state (CIB_file), only quorum
+ * is checked, unless the cluster ignores quorum.
+ */
 bool state_can_act(const struct state *state);
 
 bool resource_is_promoted(const xmlNode *resource);
@@ -82,7 +86,10 @@ bool resource_has_failed(const xmlNode *resource);
 /* Returns whether a start or a promotion of the resource is in flight. */
 bool resource_is_coming_up(const xmlNode *resource);
 
-/* Returns the cluster node that hosts an element of state->places, even in a container; NULL if remote. */
+/*
+ * Returns the cluster node that hosts an element of state->places, directly or in a container. Returns NULL
+ * if the instance runs on a remote node.
+ */
 const xmlNode *state_host_of(const struct state *state, const xmlNode *place);
 
 bool state_is_in_maintenance(const struct state *state, const xmlNode *node);
@@ -109,14 +116,14 @@ struct name {
 /* Returns the element's ID without the number of a clone's instance: "db" for "db:0". */
 struct name resource_id(const xmlNode *element);
 
-/* Returns the name of the service that the resource is an instance of, or a part of if it is in a bundle. */
+/* Returns the name of the resource's service. That is the ID of its bundle, if any, or else its own ID. */
 struct name resource_service(const xmlNode *resource);
 
 enum role { ROLE_STOPPED, ROLE_STARTED, ROLE_PROMOTED };
 
 /*
- * Returns a new object with the highest role of each service that works anywhere but on the node `except`,
- * which may be "". All instances of a clone or bundle are one service.
+ * Returns a new object that maps each working service to its highest role. Instances on the node `except` are
+ * ignored; pass "" to count all nodes. All instances of a clone or bundle are one service.
  */
 json_t *roles_list(const xmlNodeSet *resources, const char *except);
 enum role roles_get(const json_t *roles, const char *service);
@@ -129,19 +136,21 @@ long long history_last_failure(const xmlNode *history);
 
 /*
  * Sets the answer's members "issues" and "disabled". A service has an issue if it does not work in its wanted
- * role, has failed often or for good on a node, or is unmanaged.
+ * role, has failed often or permanently on a node, or is unmanaged.
  *
- * Adds to the set `suspects` the services that do not work, although Pacemaker has not visibly given up. The
- * services in the set `confirmed` count as given up. Either set may be NULL.
+ * If a service does not work but Pacemaker may still start it, the service is added to the set `suspects`. In
+ * `confirmed`, pass the services on which Pacemaker is known to have given up. Either set may be NULL.
  */
 void outages_describe(const struct state *state, const json_t *confirmed, json_t *suspects, json_t *answer);
 
 /* ---- fencing.c ---- */
 
-/* Returns whether the node has to be fenced, and that has failed. The state needs the fencing history. */
+/*
+ * Returns whether the node has to be fenced and fencing has failed. `state` must include the fencing history.
+ */
 bool fencing_has_failed(const struct state *state, const xmlNode *node);
 
-/* Adds to the answer's issues the fence devices that have failed, and the nodes for which there is none. */
+/* Adds an issue to the answer for each failed fence device, and for each node that no device can fence. */
 void fencing_add_issues(const struct state *state, json_t *answer);
 
 /*

@@ -66,7 +66,8 @@ static json_t *find_reported_running(void)
 }
 
 /*
- * Returns whether a VM's PID file or a container's cgroup.events shows a live process. Both outlive a crash.
+ * Returns whether a VM's PID file or a container's cgroup.events shows a live process. It is not enough that
+ * the file exists, because it remains after a crash.
  */
 static bool shows_process(const char *path)
 {
@@ -146,8 +147,9 @@ static bool is_seen_stopped(const struct state *state, const char *id, const cha
 }
 
 /*
- * Adds the members "services", "disabled", "unseen" and "configured". A guest that HA should be running also
- * gets an issue, which takes precedence.
+ * Adds the members "services", "disabled", "unseen" and "configured". A stopped guest is listed as disabled
+ * even if HA should be running it. Such a guest also gets an issue from list_issues(), and the issue takes
+ * precedence.
  */
 static void describe_guests(const struct state *state, json_t *answer)
 {
@@ -183,7 +185,10 @@ static const char *why_not_working(const struct state *state, const char *id, co
 {
     if (has(ha, "state", "recovery"))
         return "unplaced";
-    /* HA does not protect a guest that its state lacks. It lacks all guests if its daemons have never run. */
+    /*
+     * A running guest is unmanaged if it is missing from HA's state, or is in error there. All guests are
+     * missing if the HA daemons have never run.
+     */
     if (is_running(state, id, ha))
         return ha == NULL || has(ha, "state", "error") ? "unmanaged" : NULL;
     if (has(ha, "state", "error"))
@@ -255,7 +260,7 @@ static bool has_ha_guest(const struct state *state, const char *key)
 
 /*
  * Returns whether the watchdog would reset this node on a loss of quorum. Both the HA master and an active
- * pve-ha-lrm arm the watchdog, but the master disarms it when it loses quorum.
+ * pve-ha-lrm arm the watchdog, but the master disarms it when it loses quorum. So only pve-ha-lrm matters.
  */
 static bool would_be_reset(const struct state *state)
 {
@@ -314,9 +319,9 @@ static json_t *list_nodes(const struct state *state)
 }
 
 /*
- * Returns this node's weight. An armed watchdog counts most, because otherwise the guests survive a loss of
- * quorum. Owning an HA guest comes next, because the watchdog is also armed on the target of a migration, and
- * for minutes after the last HA guest has left.
+ * Returns this node's weight. An armed watchdog counts most, because without one the guests survive a loss of
+ * quorum. Owning an HA guest counts next, and decides between two armed nodes. (The watchdog is also armed on
+ * the target of a migration, and for minutes after the last HA guest has left.)
  */
 static long long weigh(const struct state *state, bool is_armed)
 {
@@ -365,7 +370,10 @@ bool proxmox_describe(json_t *answer)
 {
     struct state state;
 
-    /* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */
+    /*
+     * Look only for the directory, which counts as present unless the error is ENOENT. It is empty while
+     * pve-cluster is stopped, and gives ENOTCONN after pve-cluster has crashed.
+     */
     if (!file_may_exist(PROXMOX))
         return false;
     state = (struct state){.members = json_load_file(PROXMOX "/.members", 0, NULL),

@@ -71,7 +71,10 @@ static void set_node_attribute(xmlNode *node_state, const char *name, const char
     set_attribute(pair, "value", value);
 }
 
-/* Sets the attribute by which a node asks to shut down. --node-down would skip the stops, which may block. */
+/*
+ * Sets the attribute by which a node asks to shut down. We avoid crm_simulate --node-down, because it skips
+ * stopping the resources, and a stop may be blocked.
+ */
 static void request_shutdown(xmlNode *node_state)
 {
     char now[24];
@@ -104,7 +107,10 @@ static void rule_out_bad_replicas(xmlDoc *cib, json_t *lagging)
 static json_t *roles_without(const struct state *state, xmlDoc *cib, const char *path, const char *node)
 {
     bool shuts_down = forecast_is_for("shutdown");
-    /* The simulator does not record a shutdown lock, so a second transition would ignore it. */
+    /*
+     * With shutdown-lock, simulate only one transition. The simulator does not record the lock, so a second
+     * transition would ignore it.
+     */
     bool locks = shuts_down && cib_is_true(cib_option(state->options, "shutdown-lock"));
     xmlDoc *copy = xmlCopyDoc(cib, true);
     xmlNodeSet *states = xml_select(copy, "/cib/status/node_state");
@@ -113,7 +119,10 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
     if (shuts_down)
         request_shutdown(xml_find(states, "uname", node));
     else
-        /* This is what --node-fail does. With that option, Pacemaker 3.0 omits the result from its XML. */
+        /*
+         * Mark the node as failed, as --node-fail would. We avoid that option, because with it Pacemaker 3.0
+         * omits the result from its XML.
+         */
         set_attribute(xml_find(states, "uname", node), "in_ccm", "false");
     /* Try without schema validation first, which is faster. Pacemaker 3 deprecates that, hence the retry. */
     for (int i = 0; i < 2 && roles == NULL; i++) {
@@ -127,7 +136,10 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
     return roles;
 }
 
-/* Gives the service a promotion score on each online node where it is not running. Returns true if any. */
+/*
+ * Gives the service a promotion score on each online node where it is not running. Returns whether there was
+ * such a node.
+ */
 static bool assume_scores(const struct state *state, xmlDoc *cib, const char *service)
 {
     xmlNodeSet *states = xml_select(cib, "/cib/status/node_state");
@@ -153,7 +165,10 @@ static bool assume_scores(const struct state *state, xmlDoc *cib, const char *se
 /* The services' roles before and after the loss of a node. Each is a result of roles_list(). */
 struct outcome {
     json_t *before, *after;
-    /* The roles after the loss, assuming that newly started instances can be promoted; NULL without any. */
+    /*
+     * The roles after the loss, assuming that newly started instances can be promoted. It is NULL if there
+     * are no such instances.
+     */
     json_t *at_best;
 };
 

@@ -28,7 +28,7 @@ bool xml_has(const xmlNode *element, const char *name, const char *value);
 bool xml_is_element(const xmlNode *element, const char *name);
 
 /*
- * Returns the nodes that an XPath selects, and exits without memory. Free the set with xmlXPathFreeNodeSet.
+ * Returns the nodes that an XPath selects. Exits if memory runs out. Free the set with xmlXPathFreeNodeSet().
  */
 xmlNodeSet *xml_select(xmlDoc *document, const char *path);
 
