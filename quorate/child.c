@@ -24,7 +24,7 @@ static _Noreturn void answer(child_function *function, const void *context, int 
     int null;
 
     null = open("/dev/null", O_RDWR);
-    /* The static executable must also work without /dev. */
+    /* If there is no /dev, use a descriptor that can be neither read nor written. */
     if (null < 0)
         null = open("/", O_PATH);
     for (int standard = STDIN_FILENO; standard <= STDERR_FILENO; standard++)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Calls a function in a child process. Opening an NSS database may turn a process into the database's owner
- * for good (certs/store/form.h), so a command that still needs root afterwards opens it in a child.
+ * Calls a function in a child process. Opening an NSS database may permanently switch the process to the user
+ * who owns the database (certs/store/form.h). A command that still needs root afterwards therefore opens the
+ * database in a child.
  */
 #ifndef QUORATE_QUORATE_CHILD_H
 #define QUORATE_QUORATE_CHILD_H

@@ -44,8 +44,8 @@ const struct command *command_find(const struct command *table, const char *name
 bool command_has_option(const struct command *command, const char *name);
 
 /*
- * Checks that the command accepts the given options and number of arguments. The `count` of each of `rows`
- * shows whether that option was given. Fails with Q_ERR_INVALID.
+ * Checks that the command accepts the given options and number of arguments. An option was given if its entry
+ * in `rows` has a non-zero `count`. Fails with Q_ERR_INVALID.
  */
 enum q_err command_check(const struct command *command, const struct option_row *rows,
                          const char *const *arguments, int argument_count, struct q_failure *why);

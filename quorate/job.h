@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Only one `quorate join`, `leave` or `set` works on a node at a time, and the newest one counts. A command
- * takes a lock once and holds it until it exits, also after it has moved to the background. A newer command
- * asks for the lock, and the older one stops when that is safe.
+ * Only one `quorate join`, `leave` or `set` works on a node at a time, and a newer command supersedes an
+ * older one. A command takes a lock once and holds it until it exits, also after it has moved to the
+ * background. A newer command asks for the lock, and the older one stops when that is safe.
  *
  * A command also keeps a record on disk for as long as the administrator needs to know about it. That is how
  * the doctor and the next command learn of a change that a crash has interrupted.

@@ -175,7 +175,7 @@ static json_t *state_change(int64_t time_ms, enum service_state state)
     return change;
 }
 
-/* Returns whether the administrator has accepted that the service may have no place to run. */
+/* Returns whether the administrator has silenced the finding that this service has no node to run on. */
 static bool may_be_unplaced(const struct facts *facts, const char *service)
 {
     return findings_is_silenced_by_name(facts, findings_check_name(CHECK_SERVICE_STOPPED), service);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* In a build for arbiters only, this replaces the parts of quorate that talk to corosync. */
+/* In an arbiter-only build, this file replaces the parts of quorate that talk to corosync. */
 #include "quorate/commands/commands.h"
 #include "quorate/gather/gather.h"
 

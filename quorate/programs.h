@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The other programs that quorate runs. Their paths are compiled in: root may run quorate from anywhere, and
- * another user may be able to write there. The static executable contains the programs, and selects one by
+ * The other programs that quorate runs. Their paths are compiled in, because root may run quorate from a
+ * directory that another user can write to. The static executable contains the programs, and selects one by
  * argv[0].
  */
 #ifndef QUORATE_QUORATE_PROGRAMS_H

@@ -36,7 +36,10 @@ enum q_err setup_find_arbiter(const struct setup_options *options, json_t **stat
     return err;
 }
 
-/* Forgets a cluster. No vote is lost: the arbiter refuses while a node is connected, and keeps its grants. */
+/*
+ * Runs `quorate forget`. It cannot cost a node its vote, because the arbiter refuses the request while a node
+ * is connected, and keeps the cluster's grants in any case.
+ */
 enum q_err run_forget(struct call *call, struct q_failure *why)
 {
     const char *cluster = call->words[1];

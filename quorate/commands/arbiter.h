@@ -8,12 +8,14 @@
 #include "certs/store/place.h"
 #include "quorate/commands/setup.h"
 
-/* Checks --identity and `names`, which are the cluster and then its nodes, and end with NULL. */
+/*
+ * Checks --identity and `names`. That NULL-terminated array holds the cluster's name, followed by node names.
+ */
 enum q_err setup_check_names(const struct enrol_options *enrol, const char *const *names,
                              struct q_failure *why);
 
 /*
- * Fetches the running arbiter's status, with the errors of daemon_ask_json(). Even on failure, sets *place to
+ * Fetches the running arbiter's status, and fails as daemon_ask_json() does. Even on failure, sets *place to
  * the default certificate store (NSS or PEM) that the arbiter uses or would use.
  */
 enum q_err setup_find_arbiter(const struct setup_options *options, json_t **status, struct certs_place *place,

@@ -48,7 +48,10 @@ enum q_err change_stage_certificate(struct change *change, const struct facts *f
 
     if (err != Q_OK || !is_new)
         return err;
-    /* Upstream's device reads its certificate only when it starts. */
+    /*
+     * Upstream's device reads its certificate only when it starts. So restart the device, unless quorum
+     * depends on its vote.
+     */
     change->stops_device = change->stops_device || !plan_needs_vote(&facts->core);
     (void)certs_node_load(&own, &change->old_identity, why);
     err = certs_node_load(&staged, &change->new_identity, why);
@@ -89,10 +92,11 @@ void change_fini(struct change *change)
 /* ---- the device ---- */
 
 /*
- * A reload that removes the device takes its votes away at once, but lowers the quorum only one message later
- * (docs/spec/votequorum.md section 4.7). A node that depends on the vote would report a loss of quorum in
- * between, and Pacemaker would act on it. With "master wins", a node is quorate while its device votes yes,
- * whatever the count. That bridges the gap, and gives quorum to no partition that the arbiter has not chosen.
+ * Turns votequorum's "master wins" mode on or off. A reload that removes the device takes its votes away at
+ * once, but lowers the quorum only one message later (docs/spec/votequorum.md section 4.7). A node that
+ * depends on the vote would report a loss of quorum in between, and Pacemaker would act on it. With "master
+ * wins", a node is quorate while its device votes yes, whatever the count. That bridges the gap, and gives
+ * quorum to no partition that the arbiter has not chosen.
  */
 static enum q_err set_master_wins(struct change *change, bool is_on, struct q_failure *why)
 {
@@ -155,8 +159,8 @@ static enum q_err start_device(struct change *change, struct device_state wanted
 }
 
 /*
- * Returns the state that the device's unit should have after the change. An enabled device starts corosync at
- * boot, so it is not newly enabled where the administrator has switched that off.
+ * Returns the state that the device's unit should have after the change. An enabled device unit also starts
+ * corosync at boot. So we enable the unit only if the cluster already starts at boot.
  */
 static struct device_state wanted_device(const struct change *change, bool was_interrupted)
 {
@@ -211,7 +215,7 @@ static enum q_err write_new(struct change *change, const struct rollout *rollout
 {
     enum q_err err = install(&change->new_identity, why);
 
-    /* Set this even after an error, because a part may have been installed. */
+    /* Set this even after an error, because some of the files may have been installed. */
     change->has_installed_identity = true;
     if (err != Q_OK || (change->file.is_shared && !rollout_is_leader(rollout)))
         return err;
@@ -219,8 +223,9 @@ static enum q_err write_new(struct change *change, const struct rollout *rollout
 }
 
 /*
- * Restores the old certificate and corosync.conf. An invalid certificate cannot be reinstalled, which is only
- * printed here. If it was in use, the final verification fails.
+ * Restores the old certificate and corosync.conf. If the old certificate is invalid and cannot be
+ * reinstalled, this only prints the error. If the device was using that certificate, the final verification
+ * will fail.
  */
 static enum q_err write_old(struct change *change, struct q_failure *why)
 {
@@ -300,14 +305,20 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
         return q_fail(why, Q_ERR_AGAIN,
                       "Proxmox has not updated " COROSYNC_CONF "; journalctl -u pve-cluster shows why.");
     case ROLLOUT_LOADED:
-        /* An undo avoids a needless reload, which could activate another node's pending edit. */
+        /*
+         * When undoing, skip the reload if corosync still runs with the old settings. A reload could activate
+         * a pending edit on another node.
+         */
         if (is_undoing && plan_is_loaded(&facts->core, &change->old_running))
             return Q_OK;
         if (!plan_is_loaded(&facts->core, to_load))
             return reload(change, rollout, &facts->core, why);
         if (is_undoing || !change->needs_vote || !change->stops_device)
             return Q_OK;
-        /* Once the device is stopped, the old configuration would have no quorum. */
+        /*
+         * From here on, the change cannot be undone: with the device stopped, the old configuration would
+         * have no quorum.
+         */
         rollout->own.cannot_undo = true;
         return stop_device(change, why);
     default:

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What each stage of a rollout (quorate/logic/setup/rollout.h) does on this node: to the device's unit, to
- * the certificate, to corosync.conf and to corosync. All functions block.
+ * Carries out the stages of a rollout (quorate/logic/setup/rollout.h) on this node. They change the device's
+ * systemd unit, the certificate and corosync.conf, and make corosync reload. All functions block.
  */
 #ifndef QUORATE_QUORATE_COMMANDS_CHANGE_H
 #define QUORATE_QUORATE_COMMANDS_CHANGE_H
@@ -60,7 +60,7 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
 /* Goes back from ROLLOUT_STOPPED to ROLLOUT_STAGED, by restoring the previous state of the device. */
 enum q_err change_step_back(struct change *change, struct q_failure *why);
 
-/* Deletes the staged certificate. While that exists, repeating the command needs no new enrolment code. */
+/* Deletes the staged certificate. Until then, the command can be repeated without a new enrolment code. */
 void change_clean_up(const struct change *change);
 
 void change_fini(struct change *change);

@@ -17,7 +17,10 @@
 #define LOOK_MS 200
 #define LONG_LOOK_MS 1000
 #define LONG_WAIT_MS 86400000
-/* How long a failed command keeps running, to report its failure to nodes where it is started later. */
+/*
+ * How long a failed command stays in the background. If the same command is started on another node within
+ * this time, it learns of the failure.
+ */
 #define TELL_MS 3600000
 /* How long to wait for the vote. A new arbiter may withhold its first vote for 19 s. */
 #define VOTE_MS 25000
@@ -185,8 +188,9 @@ static void act(struct run *run)
 }
 
 /*
- * Removes the record once the change is verified. This must precede the last report to the other nodes: they
- * exit after it, and could then not take part if the command had to be repeated.
+ * Removes the record once the change is verified. This must happen before our last report to the other nodes,
+ * because their commands exit after that report. A record that survived would ask the user to repeat the
+ * command, with no other node left to take part.
  */
 static void advance(struct run *run)
 {
@@ -294,7 +298,10 @@ static bool lacks_vote(const struct node_facts *node)
     return node->is_member && !node->has_device_vote;
 }
 
-/* Waits a while for the arbiter's vote, unless that depends on nodes on which the command has not run. */
+/*
+ * Waits up to VOTE_MS for the nodes to get the arbiter's vote, and reports the result. It does not wait for
+ * other nodes if they did not have to take part in this change.
+ */
 static enum q_err report_votes(struct run *run, struct q_failure *why)
 {
     const struct core_facts *core = &run->facts.core;
@@ -410,7 +417,10 @@ enum q_err cluster_change(struct change *change, const char *command, const stru
     run.change = change;
     run.options = options;
     run.checked = &checked->core;
-    /* A write error is reported to the other nodes. A mistyped code is not, so they wait for another try. */
+    /*
+     * If corosync.conf cannot be staged, tell the other nodes that we have failed. If enrolment fails,
+     * perhaps from a mistyped code, just return: the other nodes then wait for another try.
+     */
     if (conf_file_stage(&change->file, &run.problem) != Q_OK)
         fail(&run);
     else if (change->request.action == CONF_JOIN && change_stage_certificate(change, checked, why) != Q_OK)

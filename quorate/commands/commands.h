@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The commands of quorate, which quorate(8) describes. main.c lists them in a table, with their options and
- * their number of arguments, and checks the command line against that before it calls one.
+ * their number of arguments, and checks the command line against the table before it calls a command.
  *
  * Every command has the same signature. It blocks, and prints its own results. If it returns anything but
  * Q_OK, main() prints `why` and exits with EXIT_NOT_DONE.
@@ -58,7 +58,7 @@ struct call {
     struct serve_options serve;
     struct enrol_options enrol;
     struct notify_options notify;
-    /* The exit status if the command returns Q_OK. Commands that report a result through it set it. */
+    /* The exit status to use if the command returns Q_OK. A command sets it to report its result. */
     int exit_status;
 };
 

@@ -22,7 +22,7 @@
 
 /* How long staging waits for Proxmox's lock. On request, Proxmox breaks a lock after two minutes. */
 #define LOCK_EXPIRY_MS 150000
-/* The commit waits less long for the lock, because the devices may be stopped by then. */
+/* The commit uses a shorter timeout for the lock, because the devices may be stopped by then. */
 #define LOCK_COMMIT_MS 10000
 #define LOCK_POLL_MS 500
 
@@ -43,7 +43,10 @@ static bool is_same(const struct q_buf *one, const struct q_buf *other)
     return one->size == other->size && memcmp(q_buf_bytes(one), q_buf_bytes(other), one->size) == 0;
 }
 
-/* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */
+/*
+ * Looks only for the directory, which counts as present unless the error is ENOENT. It is empty while
+ * pve-cluster is stopped, and gives ENOTCONN after pve-cluster has crashed.
+ */
 bool conf_file_is_proxmox(void)
 {
     return file_may_exist(PROXMOX);
@@ -60,7 +63,10 @@ enum q_err conf_file_plan(struct conf_file *file, const struct conf_request *req
         return q_fail(why, Q_ERR_IO,
                       "This node has " PROXMOX
                       ", but no corosync.conf in it. Run systemctl start pve-cluster.");
-    /* Raise config_version only on Proxmox. Elsewhere, a node that still had the old one could not start. */
+    /*
+     * Raise config_version only on Proxmox, which distributes the file. Elsewhere, a node that still had the
+     * old version could not start.
+     */
     for_file.raise_version = file->is_shared;
     err = read_text(file->path, &file->old, why);
     if (err == Q_OK)
@@ -91,7 +97,10 @@ enum q_err conf_file_check(const struct conf_file *file, struct q_failure *why)
 
 /* ---- Proxmox's lock ---- */
 
-/* The lock is a directory. Setting its times to 0 asks Proxmox to remove it if it has expired. */
+/*
+ * Takes Proxmox's lock on the shared file; does nothing elsewhere. The lock is a directory. Setting the
+ * directory's times to 0 asks Proxmox to remove the lock if it has expired.
+ */
 static enum q_err lock(const struct conf_file *file, uint64_t timeout_ms, struct q_failure *why)
 {
     uint64_t until_ms = clock_monotonic_ms() + timeout_ms;

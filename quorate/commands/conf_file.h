@@ -34,8 +34,8 @@ enum q_err conf_file_stage(const struct conf_file *file, struct q_failure *why);
 enum q_err conf_file_check(const struct conf_file *file, struct q_failure *why);
 
 /*
- * Writes the new text, unless it equals the old. The old text is first saved beside COROSYNC_CONF, under a
- * name with the time. After a crash the file has one text or the other.
+ * Writes the new text, unless it equals the old. The old text is first saved beside COROSYNC_CONF, in a file
+ * whose name has a timestamp. After a crash the file has one text or the other.
  */
 enum q_err conf_file_commit(struct conf_file *file, struct q_failure *why);
 

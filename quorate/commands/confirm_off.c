@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * `quorate confirm-off`: asks the user, tells the device, and waits for quorum. logic/doctor/rescue.h decides
- * how.
+ * how the node can regain quorum.
  */
 #include <poll.h>
 #include <stdio.h>
@@ -134,7 +134,10 @@ static enum q_err ask_user(const struct setup_options *options, const struct res
         "before its present one is gone for good. Otherwise this causes split brain and can destroy data.",
         rescue->names, rescue->count == 1 ? "is" : "are");
     print_wrapped(text);
-    /* Without a terminal, do not ask for --yes where only --force will do. */
+    /*
+     * If quorum must be forced and there is no terminal, skip this first confirmation. Its error would advise
+     * --yes, but the second confirmation needs --force.
+     */
     if (rescue->way != RESCUE_FORCE || isatty(STDIN_FILENO) == 1)
         err = setup_confirm(options, false, why);
     if (err != Q_OK || rescue->way != RESCUE_FORCE)

@@ -19,7 +19,7 @@
 
 /* ---- addresses ---- */
 
-/* Loopback addresses are left out, because they are the same on all hosts. */
+/* Adds an address to the list. Skips loopback addresses, because they are the same on all hosts. */
 static void add_address(char list[ENROLLEE_LIST_SIZE], const struct sockaddr *address)
 {
     socklen_t size = address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
@@ -122,7 +122,7 @@ static void digest(const void *key, size_t size, char text[ENROLLEE_KEY_SIZE])
         snprintf(text + 2 * i, 3, "%02x", bytes[i]);
 }
 
-/* Without crypto, the key is ignored, because an unused key may differ between the nodes. */
+/* Ignores the key if the ring does not use crypto, because an unused key may differ between the nodes. */
 void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[ENROLLEE_KEY_SIZE])
 {
     const char *hash = file->value[CONF_HASH], *path = file->value[CONF_KEYFILE];

@@ -81,7 +81,10 @@ enum q_err enrol_node(const struct facts *facts, const struct enrol_request *req
     return err == Q_OK ? test_connection(&params, &result, why) : err;
 }
 
-/* Asks before installing a certificate that the present arbiter may reject. The device loads it at once. */
+/*
+ * Asks the user before installing a certificate that the present arbiter may reject. That is risky, because
+ * the running device loads a new certificate at once.
+ */
 static enum q_err confirm_replacement(const struct setup_options *options, const struct facts *facts,
                                       const struct join_params *params, struct q_failure *why)
 {

@@ -21,8 +21,9 @@ struct line {
 };
 
 /*
- * Returns the address of the default route's interface; unlike a name, it needs no DNS on the nodes.
- * Connecting a UDP socket sends nothing. Without such a route, the host's name is the best guess.
+ * Guesses how nodes can reach this host. Prefers the address of the default route's interface, because an
+ * address needs no DNS on the nodes. To find it, we connect a UDP socket, which sends nothing. Without a
+ * default route, returns the host's name.
  */
 static const char *guess_host(char host[HOST_SIZE])
 {
@@ -50,7 +51,10 @@ static void print_line(void *context, const struct invitation *invitation)
 
 enum scope { SCOPE_ANY, SCOPE_ONE, SCOPE_LOOPBACK };
 
-/* Classifies the arbiter's listen address (-l). Debian resolves a host's own name to a loopback address. */
+/*
+ * Classifies the arbiter's listen address (-l). A name is resolved first, because Debian maps a host's own
+ * name to a loopback address.
+ */
 static enum scope scope_of(const char *address)
 {
     char text[NI_MAXHOST] = "";
@@ -65,7 +69,10 @@ static enum scope scope_of(const char *address)
     return strncmp(text, "127.", 4) == 0 || strcmp(text, "::1") == 0 ? SCOPE_LOOPBACK : SCOPE_ONE;
 }
 
-/* --host and --port take precedence, because a router or a container may forward the connections. */
+/*
+ * Chooses the host and port for the printed join command. --host and --port take precedence, because a router
+ * or a container may forward the connections.
+ */
 static enum q_err choose_address(const struct setup_options *options, const json_t *status, struct line *line,
                                  struct q_failure *why)
 {

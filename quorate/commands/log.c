@@ -24,7 +24,7 @@ static void print_event(json_t *event, bool json)
                cause[0] != '\0' ? " " : "", cause);
 }
 
-/* Says on standard error what the history lacks, so that nobody takes a gap for a quiet night. */
+/* Reports gaps in the history on standard error, so that nobody mistakes a gap for a time without events. */
 static void print_gaps(const struct facts *facts)
 {
     const struct service_history *services = facts->service_history;

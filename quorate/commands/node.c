@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Implements `quorate cancel`, and `join`, `leave` and `set` up to the confirmation. cluster.c continues. */
+/*
+ * Implements `quorate cancel`. Also implements `join`, `leave` and `set` up to the point where the user has
+ * confirmed the change; cluster.c does the rest.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -97,7 +100,7 @@ static enum q_err check_pending(struct change *change, const struct facts *facts
     return Q_OK;
 }
 
-/* Shows the change to corosync.conf and what follows from it, and has it confirmed. */
+/* Shows the change to corosync.conf and its consequences, and asks the user to confirm it. */
 static enum q_err propose(const struct setup_options *options, struct change *change,
                           const struct facts *facts, struct q_failure *why)
 {

@@ -91,7 +91,10 @@ static bool has_update(void)
     return group.must_repeat || memcmp(&group.sent, &group.rollout->own, sizeof(group.sent)) != 0;
 }
 
-/* Sends our report if needed. If corosync is busy, the next call retries. cpg_dispatch() notices an exit. */
+/*
+ * Sends our report if needed. Errors are ignored: if corosync is busy, the next call retries, and if it has
+ * exited, cpg_dispatch() fails.
+ */
 static void send_update(void)
 {
     struct iovec message = {&group.rollout->own, sizeof(group.rollout->own)};

@@ -10,13 +10,16 @@
 #include "common/base/err.h"
 #include "quorate/logic/setup/rollout.h"
 
-/* Joins the CPG group, and borrows `rollout` until peers_leave(). That may be called even after a failure. */
+/*
+ * Joins the CPG group. `rollout` must stay valid until peers_leave(), which is safe to call even if joining
+ * has failed.
+ */
 enum q_err peers_join(struct rollout *rollout, struct q_failure *why);
 void peers_leave(void);
 
 /*
- * Sends rollout->own if it has changed or a node has not had it, waits up to `timeout_ms` for something to
- * arrive, and updates the rollout. Fails with Q_ERR_IO if corosync has stopped.
+ * Sends rollout->own if it has changed or a node has not received it yet, waits up to `timeout_ms` for
+ * something to arrive, and updates the rollout. Fails with Q_ERR_IO if corosync has stopped.
  */
 enum q_err peers_exchange(int timeout_ms, struct q_failure *why);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * `quorate restore`: check, stage, commit, verify, and undo on failure. The arbiter keeps running until the
- * commit. swap.h says what holds if the command is killed.
+ * commit. swap.h describes the state that is left if the command is killed.
  */
 #include <poll.h>
 #include <pwd.h>
@@ -32,7 +32,7 @@
 struct restore {
     const struct setup_options *options;
     struct backup wanted, present;
-    /* The present state could be read completely. It cannot if there is no arbiter yet, or a damaged one. */
+    /* The present state was read completely. This is false if the arbiter's files are missing or damaged. */
     bool is_present_whole;
     /* The path of the backup that was taken of the present state, or NULL. */
     const char *saved;
@@ -238,7 +238,10 @@ static enum q_err verify_files(const struct backup *wanted, struct q_failure *wh
     return err;
 }
 
-/* Without Type=notify, "systemctl start" returns before the arbiter has read anything. */
+/*
+ * Waits until the arbiter answers, and returns whether it does. Unless the unit has Type=notify, "systemctl
+ * start" returns before the arbiter has read its files.
+ */
 static bool wait_for_arbiter(void)
 {
     static const char request[] = "status \n";
@@ -302,7 +305,10 @@ static void on_signal(int number)
     (void)number;
 }
 
-/* Keeps a lost terminal from leaving the arbiter stopped. SIG_IGN would be inherited by child programs. */
+/*
+ * Ignores the usual termination signals, so that losing the terminal cannot leave the arbiter stopped. It
+ * uses an empty handler, because child programs would inherit SIG_IGN.
+ */
 static void survive_signals(void)
 {
     static const int numbers[] = {SIGHUP, SIGINT, SIGPIPE, SIGTERM};

@@ -79,7 +79,7 @@ static bool put_snapshot(struct collector *collector, const struct findings *fin
 
 /* ---- the HTTP process ---- */
 
-/* Writes the buffer to the HTTP process. Returns false if that has ended, or hangs. */
+/* Writes the buffer to the HTTP process. Returns false if the process has exited or is hung. */
 static bool pass_on(int channel, struct q_buf *out)
 {
     struct pollfd wait = {.fd = channel, .events = POLLOUT};
@@ -98,7 +98,10 @@ static bool pass_on(int channel, struct q_buf *out)
 /* Starts the HTTP process. Returns a socket to it, or -1 with errno set. */
 static int start_http(const struct serve_options *options, pid_t *http)
 {
-    /* With a data directory, a non-root user may run this. The HTTP process cannot change its user then. */
+    /*
+     * With a data directory, the command may run without root. The HTTP process cannot switch users then, so
+     * pass it no user name.
+     */
     const char *user = arbiter_data_dir() != NULL && geteuid() != 0 ? "" : options->user;
     const char *const argv[] = {"quorate-http", options->listen, user, options->is_public ? "public" : NULL,
                                 NULL};
@@ -123,7 +126,10 @@ static int start_http(const struct serve_options *options, pid_t *http)
     return fcntl(ends[1], F_SETFL, O_NONBLOCK) != 0 ? -1 : ends[1];
 }
 
-/* Kills the HTTP process, and reports if it had crashed or hung. It prints its start-up errors itself. */
+/*
+ * Kills the HTTP process, and prints a message if it had crashed or hung. If it has exited by itself, it has
+ * printed its own error.
+ */
 static int end_http(pid_t http)
 {
     int status;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The checks that the administrator has silenced: one file for each in /etc/quorate/silenced (with --data, in
- * DIR/silenced), named by findings_silence_key(). The content is ignored, so the administrator can note a
- * reason there.
+ * Implements `quorate silence` and `unsilence`. Each silenced check has a file in /etc/quorate/silenced (with
+ * --data, in DIR/silenced), whose name comes from findings_silence_key(). The file's content is ignored, so
+ * the administrator can note a reason there.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -12,7 +12,10 @@
 #define NSS_FILES "@(cert[89].db|key[34].db|secmod.db|pkcs11.txt|pwdfile.txt|" CERTS_EXPORTED_CA ")"
 #define ISSUED "+([0-9]).crt"
 
-/* Returns the directory of the options file. The unit reads /etc/sysconfig and /etc/default, which wins. */
+/*
+ * Returns the directory of the options file. The unit reads both /etc/sysconfig and /etc/default, and the
+ * latter takes precedence.
+ */
 static const char *options_directory(void)
 {
     if (arbiter_data_dir() != NULL)

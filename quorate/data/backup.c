@@ -263,7 +263,10 @@ enum q_err backup_take(struct backup *backup, struct q_failure *why)
     enum q_err err;
 
     certs_place_choose(false, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &place);
-    /* A store that has lost its CA may still have revocations. */
+    /*
+     * If no complete store exists, read the PEM directory anyway. It may have lost its CA, but still hold
+     * revocations.
+     */
     if (!certs_place_exists(&place) && access(CERTS_ARBITER_PEM, F_OK) == 0)
         place = (struct certs_place){CERTS_PEM, CERTS_ARBITER_PEM};
     backup->form = place.form;

@@ -10,7 +10,7 @@
  *
  * A backup has no record of grants or agreements, and a restore deletes those on the host. An old record
  * could hide a lease that was granted later, and an empty one would claim that no node holds the vote.
- * Without any, the arbiter waits for every lease that may exist.
+ * Without any record, the arbiter waits for every lease that may exist.
  */
 #ifndef QUORATE_QUORATE_DATA_BACKUP_H
 #define QUORATE_QUORATE_DATA_BACKUP_H
@@ -55,7 +55,9 @@ json_t *backup_files(const struct backup *backup, enum area_id id);
 /* Appends the bytes of one member of backup_files(). Returns false if it is damaged, or without memory. */
 bool backup_decode_file(const json_t *file, struct q_buf *bytes);
 
-/* Fails with Q_ERR_INVALID if the options move files to where backup and restore do not look. */
+/*
+ * Fails with Q_ERR_INVALID if the arbiter's options set custom paths, which backup and restore do not cover.
+ */
 enum q_err backup_check_options(const struct backup *backup, struct q_failure *why);
 
 /* Writes a backup, for `quorate backup`. The file "-" is standard output. */

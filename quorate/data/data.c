@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The records of ordinary grants are in the directory's run/, which, unlike /run, survives a reboot. That is
- * safe, because the arbiter never relies on their absence: it discards the records of another boot, and then
- * waits for the leases that may exist (qnetd/state/state_dir.h).
+ * In a data directory, the records of ordinary grants are kept in run/. Unlike /run, that directory survives
+ * a reboot. This is safe, because the arbiter discards the records of an earlier boot, and then waits for any
+ * leases that may exist (qnetd/state/state_dir.h).
  */
 #include "quorate/data/data.h"
 
@@ -162,8 +162,8 @@ enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_
     enum q_err err;
 
     /*
-     * Only Quorate's arbiter comes with this helper. Upstream's corosync-qnetd would ignore the data
-     * directory.
+     * Check that the installed arbiter is Quorate's, by looking for its enrolment helper. Upstream's
+     * corosync-qnetd would ignore the data directory.
      */
     if (access(PROGRAM_ENROL, X_OK) != 0)
         return q_fail(why, Q_ERR_NOT_FOUND, "Cannot run %s: %s. " PROGRAMS_ARBITER_HINT, PROGRAM_ENROL,

@@ -23,7 +23,10 @@
 #define ANY_FILE "!(.|..)"
 #define PUBLIC_DIRECTORY 0755
 
-/* A step to undo: a rename, or a new directory if `from` is NULL, or a sync of all areas if both are NULL. */
+/*
+ * A step that may have to be undone. Usually it is a rename. If only `from` is NULL, the step created the
+ * directory `to`. If both are NULL, it synced all areas.
+ */
 struct swap_step {
     struct swap_step *previous;
     const char *from, *to;
@@ -179,7 +182,10 @@ static bool choose_access(int parent, mode_t mode, struct stat *like)
     return true;
 }
 
-/* An interrupted run may have left an empty directory of this name. */
+/*
+ * Creates a directory, and sets its owner and mode. First removes an empty directory of this name, which an
+ * interrupted run may have left.
+ */
 static bool create_directory(const char *path, mode_t mode)
 {
     int parent = open_parent(path), fd = -1;
@@ -196,8 +202,9 @@ static bool create_directory(const char *path, mode_t mode)
 }
 
 /*
- * Creates a directory under a temporary name, and renames it once its owner and mode are set. A repeated
- * restore would not correct them, because it leaves existing directories alone.
+ * Creates a directory under a temporary name, and renames it once its owner and mode are set. Otherwise an
+ * interruption could leave it with the wrong owner for good, because a repeated restore does not change
+ * existing directories.
  */
 static enum q_err make_directory(struct swap *swap, const char *path, mode_t mode, struct q_failure *why)
 {
@@ -247,7 +254,10 @@ static enum q_err delete_stages(struct q_failure *why)
     return err;
 }
 
-/* Deletes the records of grants. The marker, which says that they are complete (state_dir.h), goes first. */
+/*
+ * Deletes the records of grants. The marker file is deleted first, because it claims that the records are
+ * complete (state_dir.h).
+ */
 static enum q_err delete_grants(struct q_failure *why)
 {
     const char *state = join(arbiter_path(ARBITER_PATH_RUN), "state");
@@ -319,7 +329,10 @@ static enum q_err stage_keys(const void *context, struct q_buf *out, struct q_fa
     return certs_ca_restore(&place, &swap->backup->server, swap->backup->ca_key, why);
 }
 
-/* The durable directory comes first, because it keeps `quorate arbiter` from creating a new CA. */
+/*
+ * Creates the parent directories of the areas. The durable directory comes first, because its presence keeps
+ * `quorate arbiter` from creating a new CA.
+ */
 static enum q_err make_parents(struct swap *swap, struct q_failure *why)
 {
     enum q_err err = invitations_make_parent(why);
@@ -368,9 +381,11 @@ static enum q_err move_in(struct swap *swap, enum area_id id, const char *patter
 }
 
 /*
- * Makes both stores unusable by moving their CA lists away. NSS takes precedence and so goes last, or the
- * arbiter could fall back on an unused PEM store. An arbiter takes its lock before it opens the store, so if
- * none is running after this, none can start until the new store exists.
+ * Makes both stores unusable by moving their CA lists away. The NSS store is disabled last, because the
+ * arbiter could otherwise fall back on an unused PEM store.
+ *
+ * Then checks that no arbiter is running. An arbiter takes its lock before it opens the store, so after this
+ * check none can start until the new store exists.
  */
 static enum q_err disable_stores(struct swap *swap, struct q_failure *why)
 {

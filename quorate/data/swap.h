@@ -7,8 +7,9 @@
  * no disk space, and brings back owners and modes too.
  *
  * A store exists only while its list of CAs does (certs_place_exists), and the arbiter does not start without
- * a store. That file leaves first and arrives last. So whenever the process is killed, the arbiter finds all
- * of the old state, or all of the new state, or does not start until the restore is repeated.
+ * a store. The commit removes the old list first, and installs the new list last. So whenever the process is
+ * killed, the arbiter finds all of the old state, or all of the new state, or does not start until the
+ * restore is repeated.
  *
  * Root works here in directories that the arbiter's user owns, and that user may put a link in the place of
  * any name at any time. So each change is made relative to a descriptor from certs_directory_reach().
@@ -48,8 +49,8 @@ enum q_err swap_commit(struct swap *swap, struct q_failure *why);
 enum q_err swap_undo(struct swap *swap, struct q_failure *why);
 
 /*
- * Deletes the old files that the backup `saved` (which may be NULL) contains, and prints where the others
- * are. It never deletes a certificate store, which may hold keys that a backup omits.
+ * Deletes the old files that are contained in the backup `saved`, which may be NULL. Prints where the other
+ * old files are kept. It never deletes a certificate store, which may hold keys that a backup omits.
  */
 void swap_finish(struct swap *swap, const struct backup *saved);
 

@@ -97,7 +97,7 @@ static int64_t moment(json_int_t seconds)
     return seconds > 0 && seconds <= TIME_MAX_S ? seconds : 0;
 }
 
-/* The row is described at overview_node() in qnetd/status/json.c. */
+/* Reads one node of a cluster. overview_node() in qnetd/status/json.c describes the format of the row. */
 static void read_node(json_t *row, struct cluster_facts *cluster, struct arbiter_facts *arbiter)
 {
     json_int_t id, extended_s, partition, contact_s, expires_s;
@@ -204,7 +204,7 @@ static bool read_entries(const struct facts *facts, struct history *history)
 void gather_arbiter_history(struct facts *facts)
 {
     static struct history history;
-    /* The arbiter that answered last keeps a log, which upstream's does not. */
+    /* Whether the arbiter had a decision log when it last answered. Upstream's arbiter has none. */
     static bool has_log;
     bool answers = facts->arbiter.state == SOURCE_ANSWERS;
 
@@ -246,7 +246,10 @@ static uint32_t next_id(const char **list)
     return id;
 }
 
-/* A node's own report of its partition takes precedence over those of others. */
+/*
+ * Assigns the nodes of a membership list to one partition, which is identified by its lowest node ID. What a
+ * node reports about itself overrides what other nodes report about it.
+ */
 static void read_membership(const struct reading *at, const char *list)
 {
     uint32_t lowest = UINT32_MAX;

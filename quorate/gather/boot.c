@@ -34,7 +34,7 @@
 #define KEY_SIZE_MIN 128
 #define TOTEM_PORT_DEFAULT 5405
 
-/* The latest evidence for a problem and its subject replaces any earlier one. */
+/* Records the evidence for a problem. It replaces any earlier evidence about the same subject. */
 static void add_finding(struct boot_finding *list, const char *subject, const char *evidence)
 {
     struct boot_finding *at = list;
@@ -92,7 +92,10 @@ static void remember(const char *name, struct note note)
         (void)file_replace(AT_FDCWD, path, kept_text("%s.%d", path, (int)getpid()), text, strlen(text));
 }
 
-/* Converts a time to milliseconds. A script can restart a daemon and change its files in the same second. */
+/*
+ * Converts a time to milliseconds. Seconds are too coarse, because a script can restart a daemon and change
+ * its files within one second.
+ */
 static int64_t in_ms(struct timespec time)
 {
     return (int64_t)time.tv_sec * 1000 + time.tv_nsec / 1000000;
@@ -305,8 +308,9 @@ bool gather_key_has_changed(const struct facts *facts)
     if (path == NULL || stat(path, &st) != 0)
         return false;
     /*
-     * A reload reads the key again. Only our device knows the time of the reload, unless it has restarted
-     * since.
+     * After a reload, the key was last read at the time of that reload. Only our device knows that time; if
+     * the device has restarted since, use our note. Without our device, assume that the key has just been
+     * read.
      */
     if (facts->core.has_reloaded && facts->device.configured_ms == 0)
         loaded_ms = (facts->now + 1) * 1000;
@@ -330,7 +334,10 @@ static void examine_key(struct facts *facts)
         FOUND(BOOT_KEY_CHANGED, "", "The file is %s", path);
 }
 
-/* Upstream's corosync accepts another port in a reload, and shows it, but keeps using the old one. */
+/*
+ * Checks that each link's configured UDP port is open. Upstream's corosync accepts another port in a reload,
+ * and shows it, but keeps using the old one.
+ */
 static void examine_ports(struct facts *facts, const struct node_facts *own)
 {
     const struct settings_facts *file = &facts->file_settings;
@@ -356,7 +363,8 @@ static void examine_ports(struct facts *facts, const struct node_facts *own)
 /* ---- names and commands ---- */
 
 /*
- * Checks that `name` still resolves to the address in use. Corosync takes the first result, the device any.
+ * Checks that `name` still resolves to the address in use. Pass `must_be_first` for corosync, which uses only
+ * the first result. The device can use any of them.
  */
 static void examine_name(struct facts *facts, const char *name, const char *used, bool must_be_first)
 {
@@ -418,8 +426,8 @@ static void examine_program(struct facts *facts, const char *program)
 }
 
 /*
- * Checks that the heuristics commands exist. The device would notice only at their next run, which with
- * "mode: sync" is during a membership change, when the result matters.
+ * Checks that the heuristics commands exist. The device notices a missing command only when it runs the
+ * heuristics. With "mode: sync", that happens during a membership change, which is too late.
  */
 static void examine_heuristics(struct facts *facts)
 {

@@ -85,8 +85,8 @@ static void text(cmap_handle_t cmap, const char *key, char shown[FACTS_TEXT_SIZE
 }
 
 /*
- * Reads why the last reload failed. If a key's colon is missing, the "name" that upstream's corosync quotes
- * includes the value, which may be a secret. The message is therefore truncated after the name.
+ * Reads why the last reload failed. If a line of corosync.conf lacks its colon, upstream's corosync quotes
+ * the value together with the key. The value may be a secret, so we truncate the message after the key.
  */
 static void read_reload_error(cmap_handle_t cmap, char error[FACTS_TEXT_SIZE])
 {
@@ -164,7 +164,7 @@ static void read_configured(cmap_handle_t cmap, unsigned position, struct core_f
         node->votes = (uint32_t)votes;
 }
 
-/* Reads the nodes of the node list, and those that are or were in the ring without being in it. */
+/* Reads the configured nodes, and also any other nodes that are or were members of the ring. */
 static void read_nodes(cmap_handle_t cmap, struct core_facts *core)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];

@@ -23,7 +23,7 @@ static void read_weights(const json_t *status, struct device_facts *device)
     }
 }
 
-/* The inverse of q_json_lease(). */
+/* Reads a lease length that q_json_lease() has written: a number of seconds, or a string for no limit. */
 static uint32_t lease_s(const json_t *object, const char *key)
 {
     return json_is_string(json_object_get(object, key)) ? WIRE_FOREVER_S : number(object, key);

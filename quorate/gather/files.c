@@ -44,7 +44,8 @@ static void gather_configuration(struct facts *facts)
 }
 
 /*
- * Finds the first non-comment line that contains `words`, and copies what follows them. False if none does.
+ * Finds the first non-comment line that contains `words`, and copies what follows them. Returns false if
+ * there is no such line.
  */
 static bool find_line(const char *path, const char *words, char rest[LINE_SIZE])
 {
@@ -78,7 +79,10 @@ static void gather_process(struct facts *facts)
         facts->corosync_started = st.st_mtime;
 }
 
-/* Returns whether the device's process is alive. Its control socket may be missing, or have another path. */
+/*
+ * Returns whether the device's process is alive. It uses the PID file, because the control socket may be
+ * missing or have another path.
+ */
 static bool device_has_process(void)
 {
     char line[LINE_SIZE], status[64];

@@ -128,7 +128,10 @@ static void test_one_host(struct facts *facts)
 /* A gatherer is not started again while this many of its processes are stuck. */
 #define STUCK_MAX 4
 
-/* A process that waits for a hung disk or FUSE daemon outlives SIGKILL, and has to be reaped later. */
+/*
+ * The killed processes that still have to be reaped. SIGKILL does not end a process while it waits for a hung
+ * disk or FUSE daemon.
+ */
 static struct {
     pid_t pid; /* 0 if the slot is free */
     gatherer *task;
@@ -209,7 +212,9 @@ static bool finish(struct workers *workers, uint64_t end_ms)
     return has_ended && workers->skipped == 0;
 }
 
-/* Starts a process for each gatherer. Returns false if none of them is running. */
+/*
+ * Starts a process for each gatherer that is not stuck. On failure, kills those started, and returns false.
+ */
 static bool start(struct workers *workers, gatherer *const gatherers[], size_t count, struct facts *facts)
 {
     int ends[2];
@@ -222,7 +227,7 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
         pid_t child;
 
         if (is_stuck(gatherers[i])) {
-            /* An empty report would mean that there is no resource manager. */
+            /* Report a timeout, because an empty report would mean that there is no resource manager. */
             if (gatherers[i] == gather_recent_services)
                 SAY(facts->services.problem, SERVICES_PROBE_LATE);
             workers->skipped++;
@@ -249,8 +254,8 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
 /* ---- corosync ---- */
 
 /*
- * The process that asks corosync stays for the next round, and so do its connections. If it hangs, because
- * corosync does, it is replaced.
+ * The process that queries corosync. It keeps running between calls of gather(), so its connections stay
+ * open. It is replaced if it hangs, which happens when corosync hangs.
  */
 static struct {
     pid_t pid;
@@ -582,9 +587,13 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
             gather_arbiter(facts);
         /* A slow arbiter may have used up the time. The answers that have arrived meanwhile still count. */
         end_ms = MAX(end_ms, clock_monotonic_ms() + COLLECT_MS);
-        hear_core(&facts->core, end_ms); /* before finish(), which a hung worker would delay */
+        /* Read corosync's answer before calling finish(), which blocks if a worker hangs. */
+        hear_core(&facts->core, end_ms);
         finish(&workers, end_ms);
-        /* An arbiter whose certificates were deleted must not be taken for a node without corosync. */
+        /*
+         * If the arbiter's unit is enabled, treat this host as an arbiter even if its certificates were
+         * deleted. Otherwise it would look like a node without corosync.
+         */
         if (depth > GATHER_NODE && facts->arbiter.unit.starts_at_boot &&
             facts->arbiter.state == SOURCE_ABSENT && !facts_is_node(facts))
             facts->arbiter.is_set_up = true;

@@ -30,13 +30,16 @@ enum gather_depth {
 };
 
 /*
- * Gathers the facts, which gather_free frees. Returns NULL, with errno, without memory or processes. On
- * repeated calls, expensive sources are read only once a minute, in the background.
+ * Gathers the facts. Free them with gather_free(). Returns NULL and sets errno if it cannot allocate memory
+ * or start a process. On repeated calls, expensive sources are read only once a minute, in the background.
  */
 const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth);
 void gather_free(const struct facts *facts); /* NULL is allowed */
 
-/* Ends the process that gather() keeps for its next call. Call it before a fork whose child gathers. */
+/*
+ * Stops the helper process that gather() keeps between calls. Call it before forking a child that will call
+ * gather().
+ */
 void gather_stop(void);
 
 /*
@@ -99,15 +102,15 @@ const char *gather_silenced_directory(void);
 void gather_keep_recording(uint64_t timeout_ms);
 
 /*
- * Returns whether the ring's key file has changed since corosync read it. Once corosync has reloaded, this is
- * known only while our device runs; otherwise it is false.
+ * Returns whether the ring's key file has changed since corosync read it. After a reload, only our device
+ * knows when that was, so without our device the result is then false.
  */
 bool gather_key_has_changed(const struct facts *facts);
 
 /* Returns whether the running device's options name certificates other than the usual ones. */
 bool gather_device_has_own_store(void);
 
-/* Returns whether the administrator's own files for the unit have a line that begins with `key`. */
+/* Returns whether a file for this unit in /etc/systemd/system has a line that begins with `key`. */
 bool gather_unit_overrides(const char *unit, const char *key);
 
 /* Appends to `conditions` the entries of the array "conditions" in a daemon's JSON status. */

@@ -61,7 +61,10 @@ static void read_lines(const struct tail *tail)
     }
 }
 
-/* Reads the open file to its end, and then the file that has taken its name. */
+/*
+ * Reads the new lines of the log. If the log has been rotated, finishes the old file and then reads the new
+ * file.
+ */
 static void read_log(struct tail *tail)
 {
     struct stat named, opened;

@@ -115,8 +115,8 @@ static bool find_neighbour(const char *address, uint64_t timeout_ms, char mac[MA
 }
 
 /*
- * Finds the MAC address of a host on our subnet. Before a join, it may be missing from the neighbour table,
- * so an empty datagram makes the kernel resolve it.
+ * Finds the MAC address of a host on our subnet. Before a join, the host may be missing from the neighbour
+ * table. We then send it an empty datagram, which makes the kernel look it up.
  */
 static bool find_mac(const struct addrinfo *to, uint64_t timeout_ms, char mac[MAC_SIZE])
 {

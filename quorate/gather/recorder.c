@@ -22,12 +22,13 @@
 #define END_S 2
 
 static volatile sig_atomic_t is_ending;
-/* The vote that was last logged, or -1 if none has been since corosync started. */
+/* The vote that was last logged, or -1 if no vote has been logged since corosync started. */
 static int logged_vote = -1;
 
 /*
- * Polls the device's vote, and logs a change. Votequorum notifies such a change only if quorum changes too.
- * Our device logs every change itself, but upstream's does not, and neither does one that was killed.
+ * Polls the device's vote, and logs any change. Polling is needed because votequorum sends a notification
+ * only if quorum changes too. Our device logs its own changes, but upstream's device does not, and a killed
+ * device cannot.
  */
 static void look_at_vote(votequorum_handle_t votequorum)
 {

@@ -71,7 +71,10 @@ static void gather_proxmox(struct facts *facts)
     struct q_buf shared = {0}, own = {0};
 
     proxmox->is_here = true; /* in case the next line hangs */
-    /* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */
+    /*
+     * Look only for the directory, which counts as present unless the error is ENOENT. It is empty while
+     * pve-cluster is stopped, and gives ENOTCONN after pve-cluster has crashed.
+     */
     proxmox->is_here = file_may_exist(PROXMOX);
     if (!proxmox->is_here)
         return;
@@ -120,7 +123,10 @@ void gather_recent_services(struct facts *facts)
 
 static struct services_report forecast; /* not on the stack, because it is large */
 
-/* Renews the forecast in a detached process. An ordinary run follows, to update the probe's saved answer. */
+/*
+ * Renews the forecast in a detached process. That process then runs the probe once more, so that the probe's
+ * saved answer includes the new forecast.
+ */
 static void forecast_in_background(void)
 {
     int lock = open(SERVICES_DIRECTORY "/forecast.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -160,7 +166,8 @@ void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait
     if (age == FORECAST_NONE || depth < GATHER_HOST)
         return;
     /*
-     * A cached answer means that the probe has just timed out. Do not run it again: it may hang unkillably.
+     * A cached answer means that the probe has just timed out. Do not run it again: it may hang in a way that
+     * even SIGKILL does not end.
      */
     if (may_wait && facts->services.is_cached) {
         if (age == FORECAST_DUE)

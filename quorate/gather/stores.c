@@ -20,7 +20,10 @@
 
 #define CHILD_LIFE_S 30
 
-/* A request to examine a store. It runs in a child process, because opening a store may drop root. */
+/*
+ * A request to examine a store. The request is handled in a child process, because opening a store may drop
+ * root.
+ */
 struct question {
     struct certs_place place;
     const char *cluster; /* NULL for the arbiter's store */

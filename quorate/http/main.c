@@ -104,8 +104,9 @@ static int open_listener(const struct options *options)
 }
 
 /*
- * Makes a deleted, empty directory the root, and enters a network namespace without interfaces. That also
- * hides Corosync's abstract sockets. Open descriptors keep working.
+ * Isolates the process, and switches to `user`. It chroots into a deleted, empty directory, and enters a
+ * network namespace without interfaces, which also hides Corosync's abstract sockets. Open descriptors keep
+ * working.
  */
 static int give_up_everything(const char *user)
 {
@@ -172,8 +173,8 @@ static bool receive(struct http_server *server, struct feed *feed)
             return false;
         q_buf_consume(in, length);
         /*
-         * Add the time that the poll took, so that polling thousands of clusters does not keep an arbiter
-         * busy.
+         * The longer the snapshot took to collect, the longer it counts as fresh. That way, we do not keep an
+         * arbiter with thousands of clusters busy.
          */
         feed->fresh_until_ms = now_ms + FRESH_MS + MIN(now_ms - feed->asked_ms, SNAPSHOT_LIFE_MS / 4);
         feed->asked_ms = 0;

@@ -19,7 +19,8 @@
 /* A client is dropped this long after its latest request, even if it is still reading the answer. */
 #define CLIENT_LIFE_MS 20000
 /*
- * The bytes of memory per connection. It must fit the cookies that browsers send for this host's other ports.
+ * The bytes of memory per connection. We set no cookies, but need room for them, because browsers also send
+ * the cookies of other services on this host.
  */
 #define CLIENT_MEMORY 32768
 
@@ -127,7 +128,10 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     (void)upload_size;
     if (client == NULL || client->is_disconnected)
         return MHD_NO;
-    /* No request needs a body, and a long line in a chunked one makes libmicrohttpd 0.9.75 spin. */
+    /*
+     * Refuse chunked bodies. No request needs a body, and a long line in a chunked body sends libmicrohttpd
+     * 0.9.75 into a busy loop.
+     */
     if (MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_TRANSFER_ENCODING) != NULL)
         return MHD_NO;
     remove_client(server, client);
@@ -137,7 +141,8 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     content = site_choose(&request, &server->state);
     if (*request_context == NULL && content != SITE_METHOD) {
         /*
-         * Answer at the second call. After an answer at the first, libmicrohttpd would close the connection.
+         * libmicrohttpd calls us twice for each request. Wait for the second call, because it closes the
+         * connection if we answer in the first.
          */
         *request_context = server;
         return MHD_YES;
@@ -145,7 +150,10 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     return MHD_queue_response(connection, site_rows[content].status, server->responses[content]);
 }
 
-/* Clients that are still reading the former response keep it. */
+/*
+ * Replaces the prepared response for `content`. Clients that are still reading the old response are not
+ * affected.
+ */
 static bool set_response(struct http_server *server, enum site_content content, const void *bytes,
                          size_t size)
 {

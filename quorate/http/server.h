@@ -33,7 +33,7 @@ bool http_server_update(struct http_server *server, const struct snapshot *snaps
 /* Returns a descriptor that is readable when there is something to do. */
 int http_server_fd(const struct http_server *server);
 
-/* Serves the clients. Returns the milliseconds after which it must be called again at the latest, or -1. */
+/* Serves the clients. Returns the longest time in milliseconds until the next call, or -1 for no limit. */
 int http_server_turn(struct http_server *server);
 
 #endif

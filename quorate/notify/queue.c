@@ -129,12 +129,13 @@ static _Noreturn void work(const struct target *target, int pipe)
 {
     static struct backlog backlog;
 
-    prctl(PR_SET_PDEATHSIG, SIGKILL); /* the next sender delivers the rest */
+    /* Die with the parent. The next sender will deliver the remaining messages from the outbox. */
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
     dup2(pipe, STDIN_FILENO);
     closefrom(STDERR_FILENO + 1);
     for (;;) {
         int timeout_ms = time_until_attempt_ms(&backlog);
-        /* A first attempt comes before further reads, so that alerts and events stay in order. */
+        /* Try a new alert before reading more from the pipe, so that alerts and events stay in order. */
         bool is_fresh = timeout_ms == 0 && backlog.failures == 0;
 
         if (!is_fresh && poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, timeout_ms) > 0)
@@ -160,7 +161,10 @@ static struct queue *find(const struct target *target)
     return NULL;
 }
 
-/* Puts the target's files into its pipe. Removes those that are damaged, or all if they are not wanted. */
+/*
+ * Queues the target's messages from the outbox, and deletes damaged files. Without `is_wanted`, it deletes
+ * all of the target's files instead.
+ */
 static void read_outbox(struct queue *queue, bool is_wanted)
 {
     glob_t files = {0};

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Delivers messages in order, and retries. Each target has its own process, with a pipe as its queue, so one
- * that hangs delays neither the others nor the caller. Failures go to standard error. SIGPIPE must be
- * ignored. logic/notify/backlog.h decides when a message is tried. A hook's events are not retried.
+ * Delivers messages in order, and retries. Each target has its own process, with a pipe as its queue, so a
+ * target that hangs delays neither the other targets nor the caller. Failures go to standard error. SIGPIPE
+ * must be ignored. logic/notify/backlog.h decides when a message is tried. A hook's events are not retried.
  *
- * Until a message is delivered, it also has a file in the outbox, from which a new process gets it again. So
- * a full disk stops no message, and a restart loses none.
+ * Until a message is delivered, it also has a file in the outbox, so that it survives a restart. Delivery
+ * does not depend on that file, and so works even with a full disk.
  */
 #ifndef QUORATE_QUORATE_NOTIFY_QUEUE_H
 #define QUORATE_QUORATE_NOTIFY_QUEUE_H

@@ -10,7 +10,10 @@
 #include "common/base/err.h"
 #include "quorate/logic/notify/target.h"
 
-/* Has the sender deliver a test message, and blocks. Fails with Q_ERR_NOT_FOUND if no sender is running. */
+/*
+ * Asks the sender to deliver a test message, and waits for the result. Fails with Q_ERR_NOT_FOUND if no
+ * sender is running.
+ */
 enum q_err sample_send_through_sender(const struct target *target, struct q_failure *why);
 
 /* Sends a test message from this process. Blocks, and fails as notify_send() does. */

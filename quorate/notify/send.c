@@ -123,7 +123,10 @@ static enum q_err post(const struct target *target, const char *const *headers, 
     if (result == CURLE_PEER_FAILED_VERIFICATION)
         return q_fail(why, Q_ERR_AGAIN,
                       "its certificate is from an unknown CA, is for another name, or has expired");
-    /* A final status counts even if the answer then breaks off, or a delivered message would be repeated. */
+    /*
+     * Once the final HTTP status has arrived, ignore a later error. Otherwise we might repeat a delivered
+     * message.
+     */
     if (result != CURLE_OK && status / 100 < 2)
         return q_fail(why, sent > 0 ? Q_ERR_IO : Q_ERR_AGAIN, "%s", curl_easy_strerror(result));
     return status / 100 == 2 ? Q_OK : explain_refusal(target, status, answer, why);
@@ -142,7 +145,10 @@ static enum q_err send_ntfy(const struct target *target, const struct notice *no
                 letter->body, why);
 }
 
-/* Names come from other hosts, so an "@everyone" in one must not mention anybody. */
+/*
+ * Adds the members that Discord needs. It disables mentions, because names come from other hosts and might
+ * contain "@everyone".
+ */
 static void add_discord_members(json_t **json, const struct notice *notice, const struct letter *letter)
 {
     char content[DISCORD_SIZE] = "";
@@ -199,7 +205,10 @@ static enum q_err run(const char *const *argv, const char *input, const char *na
         return q_fail(why, Q_ERR_IO, "%s did not end within %d s", name, PROGRAM_TIMEOUT_S);
     if (err != Q_OK)
         return q_fail(why, err == Q_ERR_IO ? Q_ERR_AGAIN : Q_ERR_IO, "%s", strerror(errno));
-    /* A script may have delivered the message before it came to a command that is missing. */
+    /*
+     * Report that nothing was sent only if the program itself cannot be run. A script may have delivered the
+     * message before it reached a missing command.
+     */
     if (program.status == CAPTURE_CANNOT_RUN)
         return q_fail(why, access(argv[0], X_OK) == 0 ? Q_ERR_IO : Q_ERR_AGAIN,
                       "%s, or a program that it needs, is not installed", name);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Sends a message when alerts change (logic/notify/alerts.h), and runs the hooks. `quorate notify
- * --run`, `quorate serve` and `quorate arbiter` all can; a lock decides which of them does.
+ * --run`, `quorate serve` and `quorate arbiter` can each act as the sender. A lock decides which of them
+ * does.
  */
 #ifndef QUORATE_QUORATE_NOTIFY_SENDER_H
 #define QUORATE_QUORATE_NOTIFY_SENDER_H

@@ -42,7 +42,10 @@ const struct notify_list *notify_list(void);
 /* Records for the doctor why the target keeps failing. A `sentence` of NULL clears the record. */
 void notify_note_failure(const struct target *target, const char *sentence);
 
-/* Reads all facts but `sender_is_manual`. The sender must call it in a child, or it would lose its lock. */
+/*
+ * Reads all facts except `sender_is_manual`. The sender must call this in a child process, because testing
+ * the lock would release it.
+ */
 void notify_read_facts(struct notify_facts *facts);
 
 #endif

@@ -11,8 +11,8 @@
 #include "quorate/logic/words/stale.h"
 
 /*
- * Adds an objection to the advice. "No" overrides "unknown", which overrides "yes". Among equals, the first
- * reason stays.
+ * Adds an objection to the advice. "No" overrides "unknown", which overrides "yes". If the answer does not
+ * change, the earlier reason is kept.
  */
 static void object(struct stop_advice *advice, enum can_stop answer, const char *why)
 {
@@ -25,9 +25,9 @@ static void object(struct stop_advice *advice, enum can_stop answer, const char 
 }
 
 /*
- * Returns whether another node may run services that this node cannot see, because the resource manager has
- * never run here. The node's weight from the arbiter settles that. If it is unknown, assume so whenever a
- * resource manager is installed here.
+ * Returns whether another node may be running services that we cannot see, because the resource manager has
+ * never run on this node. If the arbiter has told us that node's weight, a positive weight means yes.
+ * Otherwise the answer is yes whenever a resource manager is installed here.
  */
 static bool may_run_unseen_services(const struct facts *facts, const struct node_facts *node)
 {
@@ -48,7 +48,10 @@ static void consider_services(const struct facts *facts, const struct node_facts
 
     if (report->is_cached)
         object(advice, CAN_STOP_UNKNOWN, SERVICES_PROBE_LATE " Try a longer --timeout.");
-    /* Stopping Pacemaker first is the usual way to shut a node down. */
+    /*
+     * Do not object if the resource manager is stopped here and nothing runs. Stopping Pacemaker first is the
+     * usual way to shut a node down.
+     */
     if (report->is_stopped && report->has_weight && report->weight == 0 && node->id == facts->core.own_id)
         return;
     answer = takeover_find(facts, node, &why);
@@ -75,7 +78,10 @@ static bool has_condition(const struct device_facts *device, enum condition_code
 /* Returns why stopping the node is risky although the others would keep quorum, or NULL. */
 static const char *find_risk(const struct facts *facts, const struct node_facts *node)
 {
-    /* While votequorum waits for the vote, it still shows its answer for the previous ring. */
+    /*
+     * The node has already left the ring. Until the arbiter decides, votequorum still shows the previous
+     * ring's quorum, so we cannot rely on it.
+     */
     if (!node->is_member)
         return facts->device.cause.vote == VOTE_UNDECIDED ? "The arbiter has not decided yet." : NULL;
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
@@ -100,7 +106,10 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
     return NULL;
 }
 
-/* Returns why this node might not come back as it is, as a clause; or NULL. */
+/*
+ * Returns why this node might not work the same way after a reboot, as a clause. Returns NULL if no risk is
+ * known.
+ */
 static const char *find_risk_of_return(const struct facts *facts, const struct node_facts *node)
 {
     struct setting_difference difference;
@@ -121,7 +130,8 @@ static const char *find_risk_of_return(const struct facts *facts, const struct n
 /*
  * Returns whether the others may have to wait for this node after it stops. An arbiter that is new, or has
  * lost its records, assumes that a node which it has not seen holds an extended lease. Once that node stops,
- * the remaining half waits for minutes. Only a connected device is told of this.
+ * the remaining half waits for minutes. The arbiter tells only connected devices about this, so we cannot
+ * rule it out while our device is disconnected.
  */
 static bool may_be_awaited(const struct facts *facts, const struct node_facts *node)
 {
@@ -140,7 +150,10 @@ static bool may_be_awaited(const struct facts *facts, const struct node_facts *n
     return voters > 0 && 2 * others <= facts_count_configured(&facts->core);
 }
 
-/* Adds advice about stale nodes and the order of starting. One stale node matters only in a pair. */
+/*
+ * Adds advice about stale nodes and the order in which to start the nodes. It warns that `node` will become
+ * stale only in a two-node cluster, because elsewhere one stale node does not matter.
+ */
 static void add_start_order(const struct facts *facts, const struct node_facts *node,
                             struct stop_advice *advice)
 {
@@ -183,9 +196,9 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
 }
 
 /*
- * Returns whether a cluster keeps quorum without this arbiter. A ring of all nodes does, unless its expected
- * votes were raised. Half of the nodes or fewer do not. In between, that depends on votes that the arbiter
- * does not know.
+ * Returns whether a cluster keeps quorum without this arbiter. It does if all nodes are in one ring, unless
+ * the expected votes were raised. It does not if at most half of the nodes hold the vote, unless their lease
+ * is unlimited. In between, the answer depends on the nodes' votes, which the arbiter does not know.
  */
 static enum can_stop does_without_arbiter(const struct cluster_facts *cluster)
 {

@@ -13,7 +13,7 @@
 #include "common/base/condition_code.h"
 #include "quorate/logic/doctor/finding.h"
 
-/* The remedy of each finding that says that the node has its vote without the arbiter. */
+/* The remedy for all findings about a node that keeps the vote while the arbiter is unreachable. */
 #define DO_NOT_RESTART                                                                                       \
     "While the arbiter is away, do not reboot this node, or restart corosync or corosync-qdevice on it: it " \
     "would lose the vote."
@@ -22,7 +22,7 @@
 
 typedef bool check_function(const struct facts *facts, struct finding *f);
 
-/* What it means that a check no longer reports a finding. */
+/* The reason why a check no longer reports a finding. */
 enum absence {
     ABSENCE_UNKNOWN, /* the check lacks its input, or another finding hides this one */
     ABSENCE_FIXED,
@@ -44,9 +44,12 @@ check_function check_two_node_with_device, check_core, check_quorum, check_missi
     check_odd, check_unequal_votes;
 /* Returns the systemd units that make this host a working node: "corosync corosync-qdevice pacemaker". */
 struct words node_units(const struct facts *facts);
-/* Adds quorate confirm-off to the remedy, with its precondition. */
+/* Adds to the remedy the advice to run `quorate confirm-off`, and says when that is safe. */
 void say_way_out(const struct facts *facts, struct finding *f);
-/* Begins the remedy with the advice to leave, if the cluster is whole and better off without its arbiter. */
+/*
+ * Begins the remedy with the advice to run `quorate leave`, if all nodes are present and the cluster is
+ * better off without its arbiter.
+ */
 void say_to_leave(const struct facts *facts, struct finding *f);
 /* checks_device.c */
 check_function check_certificate_ended, check_certificate_ends, check_device, check_device_boot,
@@ -75,7 +78,9 @@ check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, chec
 check_function check_services_known, check_stale, check_stale_rule, check_stale_setting, check_forecast,
     check_fencing, check_fence_device, check_sbd, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;
 check_function check_quorum_ignored;
-/* Adds to the remedy how to set this token timeout, or why the watchdog in use does not allow it. */
+/*
+ * Adds advice on how to set this token timeout. If the watchdog does not allow that timeout, says so instead.
+ */
 void say_longer_token(const struct facts *facts, uint32_t token_ms, struct finding *f);
 /* Returns the lowest SBD_WATCHDOG_TIMEOUT that fits quorum.device.sync_timeout. */
 uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms);
@@ -87,7 +92,7 @@ check_function check_change_unfinished, check_change, check_loopback, check_link
 /* outages.c */
 check_function check_service_down, check_service_pending, check_service_stopped, check_service_failing,
     check_node_unavailable, check_maintenance, check_cannot_fence, check_fence_device_failed;
-/* Adds to the remedy how to tell Pacemaker that this node is off, and the danger. */
+/* Adds advice on how to tell Pacemaker that `node` is off, with a warning about the danger of doing so. */
 void say_how_to_fence(const char *node, struct finding *f);
 /* takeover.c */
 check_function check_takeover;

@@ -53,7 +53,10 @@ bool check_arbiter_boot(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* Fills in what all findings about a cluster share. Each check is called only for clusters in its state. */
+/*
+ * Fills in the fields that all findings about a cluster share. The checks below need not test the cluster's
+ * state, because each is called only for the clusters that it applies to.
+ */
 static void describe_cluster(struct finding *f)
 {
     const struct cluster_facts *cluster = f->subject.cluster;
@@ -196,7 +199,10 @@ bool check_arbiter_etcd(const struct facts *facts, struct finding *f)
 
 bool check_arbiter_group(const struct facts *facts, struct finding *f)
 {
-    /* Without etcd, what the arbiter knows about the others is out of date. */
+    /*
+     * Skip the check while etcd is unusable, because the arbiter's view of the other arbiters is then out of
+     * date.
+     */
     if (facts->arbiter.group_warning[0] == '\0' || facts->arbiter.etcd_problem[0] != '\0')
         return false;
     SAY(f->what, "If the arbiter on this host fails, another one may not be able to take over.");

@@ -55,7 +55,7 @@ bool check_arbiter_access(const struct facts *facts, struct finding *f)
         SAY(f->what, "The arbiter's user, coroqnetd, cannot read%s.", arbiter->unreadable);
     else
         return false;
-    /* Directories above the store come first in the list. */
+    /* If a parent of the store is inaccessible, it comes first in the list. Add a command to fix it too. */
     if (!arbiter->lacks_user && first_length < strlen(arbiter->store.directory))
         SAY(above, " && chmod a+x %.*s", (int)first_length, arbiter->unreadable + 1);
     remedy_add(f, "Run `%schgrp -R coroqnetd %s && chmod -R g+rX %s%s`.",
@@ -107,7 +107,10 @@ bool check_rollover(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* The arbiter's status has no fingerprint, but two certificates hardly ever expire in the same second. */
+/*
+ * Checks that the running arbiter uses the certificate in its store. The arbiter's status has no fingerprint,
+ * so this compares expiry times: two certificates hardly ever expire in the same second.
+ */
 bool check_other_certificate(const struct facts *facts, struct finding *f)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;

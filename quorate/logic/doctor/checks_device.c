@@ -53,7 +53,10 @@ void say_how_to_enrol(const struct facts *facts, struct finding *f)
                is_unsuitable ? "--replace " : "", words_shell(host).text);
 }
 
-/* A clock that is ahead looks just like an expired certificate, so the administrator is shown the date. */
+/*
+ * Reports that this node's certificate has expired. The finding shows today's date, because the real cause
+ * may be a clock that is ahead.
+ */
 bool check_certificate_ended(const struct facts *facts, struct finding *f)
 {
     if (!has_expired(facts))
@@ -173,7 +176,10 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
     }
 }
 
-/* Gives the evidence. The store names a certificate's flaw, where a test connection may only get an alert. */
+/*
+ * Adds the evidence for why the device is not connected. For an unsuitable certificate, it uses the store's
+ * message, which names the flaw. A test connection may only have received a TLS alert.
+ */
 static void say_why_not_connected(const struct facts *facts, struct finding *f)
 {
     enum obstacle obstacle = facts_obstacle(facts);
@@ -258,11 +264,17 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
 
     if (device->state != SOURCE_ANSWERS || device->connected)
         return false;
-    /* check_certificate_ended names the cause. So does check_clock_behind, for upstream's device. */
+    /*
+     * Report nothing if another check names the cause: check_certificate_ended() for an expired certificate,
+     * or check_clock_behind() if upstream's device finds it not yet valid.
+     */
     if (may_be_certificate && (has_expired(facts) || (!facts->device.is_ours && uses_certificate(facts) &&
                                                       facts->now < facts->certificate.not_before)))
         return false;
-    /* The arbiter also closes the connection cleanly when it refuses a node. */
+    /*
+     * A clean close means a shutdown only if the arbiter is now unreachable. The arbiter also closes the
+     * connection cleanly when it refuses a node.
+     */
     f->is_planned = device->was_closed_cleanly && obstacle >= OBSTACLE_NETWORK && obstacle <= OBSTACLE_PORT;
     if (f->is_planned) {
         SAY(f->title, "The arbiter was shut down");
@@ -290,7 +302,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
 
 /* ---- the other nodes' devices ---- */
 
-/* Checks another node's device. This node's own is the subject of check_device and check_arbiter. */
+/* Checks another node's device. check_device() and check_arbiter() cover this node's device. */
 bool check_neighbours(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node, *own = facts_node(&facts->core, facts->core.own_id);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What "healthy" promises: no daemon reports a problem, the cluster is known to survive any one failure, and
- * this machine would come back from a reboot as it is now.
+ * The checks behind the word "healthy". It means that no daemon reports a problem, that the cluster is known
+ * to survive any one failure, and that this machine would work the same way after a reboot.
  */
 #include <string.h>
 
@@ -27,7 +27,10 @@ bool check_condition(const struct facts *facts, enum daemon_id daemon,
     size_t length = strlen(condition->text);
 
     SAY(f->name, "%s.%s", daemon_names[daemon], condition->code);
-    /* The device clears this condition only after a connection has lasted a moment, to keep its log short. */
+    /*
+     * Ignore this condition once the device is connected. To keep its log short, the device clears the
+     * condition only after the connection has lasted a while.
+     */
     if (code == CONDITION_ARBITER_CONNECTION && facts->device.connected)
         return false;
     f->severity = SEVERITY_WARNING;
@@ -62,8 +65,8 @@ bool check_arbiter_on_node(const struct facts *facts, struct finding *f)
     if (host != facts_arbiter_node(facts) || !facts_device_is_configured(facts))
         return false;
     /*
-     * If all nodes reach the arbiter through tunnels, each finds it at a local address. With a node absent,
-     * that cannot be ruled out.
+     * A local address is no evidence while a node is absent. All nodes might reach the arbiter through
+     * tunnels, in which case each of them finds it at a local address.
      */
     if (fields_find(presence, "local") != NULL && fields_find(presence, "absent") != NULL)
         return false;
@@ -147,7 +150,10 @@ bool check_unequal_tokens(const struct facts *facts, struct finding *f)
 
 bool check_node_lists(const struct facts *facts, struct finding *f)
 {
-    /* A removed node that still runs has its old list, but that does not change how the members count. */
+    /*
+     * Ignore the difference while a removed node is connected to the arbiter. That node still has its old
+     * list, but it does not affect how the members count votes.
+     */
     if (!fields_is(facts->device.presence, "node_lists", "differ") ||
         vote_unlisted(&facts->core, &facts->device.cause).count > 0)
         return false;
@@ -186,7 +192,10 @@ bool check_unproven(const struct facts *facts, struct finding *f)
 
 /* ---- a reboot ---- */
 
-/* The device's unit requires corosync's, and so starts it too. */
+/*
+ * Reports that corosync does not start at boot. An enabled device unit is enough, because it requires
+ * corosync's unit.
+ */
 bool check_core_boot(const struct facts *facts, struct finding *f)
 {
     if (facts->core.state != SOURCE_ANSWERS || !facts->device_unit.known || !facts->core_is_manual ||
@@ -200,7 +209,10 @@ bool check_core_boot(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* Reports a node that would boot with corosync only. If neither starts, check_core_boot() names both. */
+/*
+ * Reports that corosync starts at boot, but Pacemaker does not. If neither starts, check_core_boot() covers
+ * both.
+ */
 bool check_pacemaker_boot(const struct facts *facts, struct finding *f)
 {
     bool core_starts = !facts->core_is_manual || facts->device_unit.starts_at_boot;

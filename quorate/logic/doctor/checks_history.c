@@ -7,7 +7,7 @@
 
 #define HOUR_S 3600
 #define WEEK_S (7 * 24 * HOUR_S)
-#define REPEATED 3 /* so many losses within an hour are a pattern, not an incident */
+#define REPEATED 3 /* this many losses within an hour count as a pattern */
 #define SHOWN_MAX 5
 
 struct tally {

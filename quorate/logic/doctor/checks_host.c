@@ -8,7 +8,9 @@ bool check_pauses(const struct facts *facts, struct finding *f)
 {
     const struct ring_facts *ring = &facts->core.ring;
 
-    /* With a longer token timeout, which is the remedy, such a pause no longer matters. */
+    /*
+     * Ignore a pause of less than half the token timeout. The finding thus ends once that timeout is raised.
+     */
     if (ring->pause_ms == 0 || 2 * (uint64_t)ring->pause_ms < ring->token_ms)
         return false;
     SAY(f->what,

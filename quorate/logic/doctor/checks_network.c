@@ -6,10 +6,13 @@
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/words/events.h"
 
-#define DOWN_MAX 3         /* a link that goes down more often, and more than once a day, is unstable */
-#define SENT_AGAIN_MIN 100 /* fewer retransmissions are normal when nodes come and go */
-#define UNMEASURED_MTU 576 /* libknet reports less until it has measured the path */
-#define HEADERS_MAX 200    /* the bytes that IP, UDP, libknet and encryption add to a packet */
+/* A link is unstable if it has gone down more than this many times, and more than once a day on average. */
+#define DOWN_MAX 3
+/* Fewer retransmissions than this are ignored, because some are normal when nodes come and go. */
+#define SENT_AGAIN_MIN 100
+/* libknet reports an MTU below this value until it has measured the path. */
+#define UNMEASURED_MTU 576
+#define HEADERS_MAX 200 /* the bytes that IP, UDP, libknet and encryption add to a packet */
 
 bool check_half_deaf(const struct facts *facts, struct finding *f)
 {

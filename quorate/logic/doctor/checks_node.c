@@ -27,7 +27,10 @@ bool check_loopback(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* A link that corosync could not set up is configured, but has no statistics, unlike the other links. */
+/*
+ * Returns whether corosync has failed to set up this link. Such a link is configured but has no statistics,
+ * while another link does have them.
+ */
 static bool is_left_out(const struct node_facts *node, int link)
 {
     bool has_statistics = false;
@@ -84,7 +87,10 @@ bool check_one_link(const struct facts *facts, struct finding *f)
 
 /* ---- configuration ---- */
 
-/* Returns whether an unfinished change has died or waits for other nodes. Otherwise it ends in seconds. */
+/*
+ * Returns whether a change is unfinished, and its command has died or is waiting for other nodes. Any other
+ * unfinished change completes within seconds.
+ */
 static bool is_stuck(const struct change_facts *change)
 {
     return change->state == CHANGE_UNFINISHED && (!change->is_running || change->detail[0] != '\0');
@@ -152,7 +158,7 @@ bool check_file(const struct facts *facts, struct finding *f)
     if (!settings_differ(facts, &one))
         return false;
     SAY(f->what, "The running corosync does not use the current corosync.conf of this node.");
-    /* A line that lacks its colon becomes a key that includes a part of the value. */
+    /* Do not show secrets. If a line lacks its colon, the key includes part of the value, so truncate it. */
     if (redact_is_secret(one.key) || strpbrk(one.key, " =") != NULL)
         SAY(f->evidence, "%.*s differs.", (int)strcspn(one.key, " ="), one.key);
     else
@@ -222,7 +228,7 @@ bool check_key_file(const struct facts *facts, struct finding *f)
 
 /* ---- processes ---- */
 
-/* Nothing here is worth restarting a node that the cluster needs. */
+/* The end of the remedies below. These findings do not justify restarting a node that the cluster needs. */
 #define AT_NEXT_START                                                                                        \
     "That takes effect when corosync next starts; ask `quorate can-stop` before you restart it."
 

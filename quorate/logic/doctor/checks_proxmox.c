@@ -13,7 +13,10 @@ bool check_proxmox_file(const struct facts *facts, struct finding *f)
     uint64_t own = strtoull(facts->file.value[CONF_VERSION], NULL, 10),
              shared = facts->proxmox.shared_version;
 
-    /* Without quorum the shared file may be the old one, and editing the node's own is the only way out. */
+    /*
+     * Accept a difference while there is no quorum. The shared file cannot be edited then, so the
+     * administrator may have had to edit this node's own copy.
+     */
     if (!facts->proxmox.files_differ || !facts->core.quorate)
         return false;
     SAY(f->what, PROXMOX_OWN_FILE " differs from the shared file. %s",

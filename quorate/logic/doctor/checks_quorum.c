@@ -154,7 +154,10 @@ static bool reaches_nobody(const struct facts *facts)
            facts_obstacle(facts) == OBSTACLE_NETWORK;
 }
 
-/* Adds to the remedy which nodes would each bring quorum back, or how many more votes are needed. */
+/*
+ * Adds advice on regaining quorum. It names each missing node whose return would be enough, or else says how
+ * many votes are needed.
+ */
 static void say_what_helps(const struct facts *facts, uint32_t lacking, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
@@ -184,7 +187,8 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
     else
         SAY(nodes.text, "nodes until %" PRIu32 " more vote%s here", lacking, lacking == 1 ? " is" : "s are");
     remedy_add(f, "%s %s%s.", is_planned ? "Start" : "Otherwise start", nodes.text, or_arbiter);
-    if (lacking > 0) /* confirm-off can only add votes */
+    /* Suggest confirm-off only if votes are missing, because all it can do is add votes. */
+    if (lacking > 0)
         say_way_out(facts, f);
 }
 
@@ -216,7 +220,7 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
 /*
  * Gives the steps of "Start a cluster that has stopped" in docs/howto/waiting.md. The units are disabled
  * first, because Pacemaker fences its own node if a stop fails, and the node would then boot and rejoin.
- * Fencing cuts the power, hence the sync.
+ * The sync makes sure that this change survives if fencing cuts the power.
  */
 static void say_how_to_keep_out(const char *current, struct finding *f)
 {
@@ -253,8 +257,8 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     uint32_t removed = votes_of_removed_nodes(core);
 
     /*
-     * Each remedy that forces quorum says to check that the others are off: from here, a partition looks the
-     * same.
+     * Every remedy that forces quorum tells the user to check that the other nodes are off. From this node, a
+     * network partition looks the same as dead nodes.
      */
     if (lacking == 0 && core->waits_for_all && !arbiter_refuses(facts)) {
         remedy_add(f, "After a start with wait_for_all, corosync waits until it has seen all nodes at once.");
@@ -270,7 +274,11 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
                    "%" PRIu32 "`.",
                    core->expected_votes - removed);
     } else if (fields_has_id(facts->device.cause.line, "current", core->own_id) && !facts->device.promised) {
-        say_what_helps(facts, lacking, f); /* others are refused as stale; this partition is too small */
+        /*
+         * This node has the latest data, but its partition is too small. The other nodes are refused as
+         * stale.
+         */
+        say_what_helps(facts, lacking, f);
     } else if (vote_waits_for_data(&facts->device.cause)) {
         say_how_to_end_stale_wait(facts, f);
     } else if (facts->device.promised || facts->device.cause.vote == VOTE_WITHHELD) {
@@ -290,7 +298,7 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     }
 }
 
-/* Says in short why the missing nodes and the arbiter do not help, and what to do first. */
+/* Writes the short texts for notifications: why this node has no quorum, and what to do first. */
 static void say_briefly_why_no_quorum(const struct facts *facts, struct finding *f)
 {
     const struct device_facts *device = &facts->device;
@@ -372,7 +380,10 @@ bool check_missing(const struct facts *facts, struct finding *f)
     if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate || !facts_is_missing(f->subject.node))
         return false;
     f->is_planned = facts_was_shut_down(facts, f->subject.node);
-    /* Allow silencing an unseen node too. After a reboot, this node no longer knows that it was shut down. */
+    /*
+     * Also allow silencing a node that corosync has not seen since it started. After we reboot, we no longer
+     * know that the other node was shut down cleanly.
+     */
     f->is_acceptable = f->is_planned || (f->subject.node->is_unseen && facts_device_is_configured(facts));
     if (f->is_planned) {
         SAY(f->title, "%s was shut down", name);
@@ -428,7 +439,10 @@ bool check_removed(const struct facts *facts, struct finding *f)
 
 /* ---- how many nodes ---- */
 
-/* The outlook is about the nodes that are here, so it describes the configuration only if none is missing. */
+/*
+ * Reports an even number of nodes without an arbiter. It is skipped while a node is missing, because the
+ * outlook then describes the remaining nodes, not the configuration.
+ */
 bool check_even(const struct facts *facts, struct finding *f)
 {
     uint32_t count = facts_count_configured(&facts->core);
@@ -444,7 +458,7 @@ bool check_even(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* ffsplit is also the default. */
+/* Returns whether the device uses ffsplit, either explicitly or by default. */
 static bool uses_ffsplit(const struct core_facts *core)
 {
     const char *text = core->running.value[CONF_DEVICE_ALGORITHM];
@@ -455,7 +469,10 @@ static bool uses_ffsplit(const struct core_facts *core)
     return device_parse_algorithm(text, &algorithm) && algorithm == WIRE_ALGORITHM_FFSPLIT;
 }
 
-/* Ffsplit does harm only if the device's vote has raised the quorum above a majority of the nodes. */
+/*
+ * Returns whether the arbiter makes the cluster more fragile. With ffsplit and an odd number of nodes, it
+ * does if its vote has raised the quorum above a majority of the nodes.
+ */
 static bool arbiter_does_harm(const struct core_facts *core)
 {
     uint32_t count = facts_count_configured(core);

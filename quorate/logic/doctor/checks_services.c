@@ -45,12 +45,15 @@ bool check_services_known(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* With the policy freeze, the loser of a partition keeps its services until it is fenced. */
+/*
+ * Reports a no-quorum-policy under which both partitions can run the services. That includes "freeze" without
+ * fencing, because the losing partition keeps its services until it is fenced.
+ */
 bool check_quorum_ignored(const struct facts *facts, struct finding *f)
 {
     const struct services_report *report = &facts->services;
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
-    /* The probe also says "freeze" for a node in maintenance mode. */
+    /* Trust "freeze" only if this node is available. The probe also reports it in maintenance mode. */
     bool is_available = own != NULL && services_why_unavailable(facts, own) == NULL;
 
     if (report->without_quorum == POLICY_IGNORE)
@@ -169,15 +172,19 @@ bool check_fence_device(const struct facts *facts, struct finding *f)
 #define SBD_NOTICE_S 4
 #define SBD_MARGIN_S 3
 
-/* sbd does not trust a quorum device whose sync_timeout is longer than the watchdog timeout. */
+/*
+ * The result exceeds sync_timeout, because sbd does not trust a quorum device whose sync_timeout is longer
+ * than the watchdog timeout.
+ */
 uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms)
 {
     return sync_timeout_ms / 1000 + 1;
 }
 
 /*
- * The loser of a partition shows its old quorum for up to sync_timeout if its device hangs. Then sbd has to
- * notice, and the watchdog has to fire. Pacemaker's own rule, twice the watchdog timeout, is the minimum.
+ * Adds up the worst case. If the losing node's device hangs, that node shows its old quorum for up to
+ * sync_timeout. Then sbd has to notice the loss, and the watchdog has to fire. The result is at least twice
+ * the watchdog timeout, which is Pacemaker's own rule.
  */
 uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s)
 {
@@ -209,8 +216,8 @@ static bool uses_sbd(const struct facts *facts)
 
 /*
  * Returns how long Pacemaker must wait for SBD's reset. An idle ring holds the token for a fifth of its
- * timeout, so the loser may notice a partition that much later than the winner. The margin covers that for
- * the default token.
+ * timeout, so the loser may notice a partition that much later than the winner. SBD_MARGIN_S covers this
+ * delay for the default token timeout, so we add only the excess.
  */
 static uint32_t needed_wait_s(const struct facts *facts, uint32_t watchdog_s, uint32_t token_ms)
 {
@@ -265,7 +272,10 @@ bool check_sbd_fence_wait(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* The timeout on the disk is not known, but it is rarely longer than the default sync_timeout. */
+/*
+ * Advises a shorter sync_timeout if SBD uses a disk. We do not know the watchdog timeout on that disk, but it
+ * is rarely longer than the default sync_timeout.
+ */
 bool check_sbd_disk(const struct facts *facts, struct finding *f)
 {
     if (facts->services.watchdog != WATCHDOG_SBD || has_diskless_sbd(facts) ||
@@ -284,12 +294,20 @@ bool check_sbd_disk(const struct facts *facts, struct finding *f)
 /* ---- Proxmox VE ---- */
 
 /*
- * HA feeds its watchdog only while it can write to /etc/pve, which blocks while a ring forms and waits for
- * the arbiter. It last did so up to one round of 10 s before the failure, and needs a moment afterwards.
+ * How long the cluster may take to regain quorum before HA's 60 s watchdog becomes a danger. HA feeds the
+ * watchdog only while it can write to /etc/pve, and writes block while a ring forms and waits for the
+ * arbiter. HA may have last fed the watchdog 10 s before the failure, and needs a moment to resume.
  */
 #define PROXMOX_USABLE_MS 45000
-#define PROXMOX_VOTE_MS 15000      /* enough for the vote of a dead node's upstream device to expire */
-#define PROXMOX_TOKEN_MS_MAX 13000 /* this token and its default consensus leave PROXMOX_VOTE_MS */
+/*
+ * The time to allow for the vote. It is long enough for a dead node's vote to expire with upstream's device.
+ */
+#define PROXMOX_VOTE_MS 15000
+/*
+ * The longest token timeout that we advise. With the default consensus timeout, it leaves PROXMOX_VOTE_MS for
+ * the vote.
+ */
+#define PROXMOX_TOKEN_MS_MAX 13000
 
 bool check_ha_watchdog(const struct facts *facts, struct finding *f)
 {
@@ -320,7 +338,7 @@ bool check_ha_watchdog(const struct facts *facts, struct finding *f)
 void say_longer_token(const struct facts *facts, uint32_t token_ms, struct finding *f)
 {
     const struct services_report *report = &facts->services;
-    /* While the probe fails, HA may be in use. */
+    /* If the probe has failed on Proxmox VE, assume that HA is in use. */
     bool has_ha =
         report->watchdog == WATCHDOG_PROXMOX || (facts->proxmox.is_here && report->problem[0] != '\0');
     uint32_t count = facts_count_configured(&facts->core);

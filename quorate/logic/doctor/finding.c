@@ -15,7 +15,10 @@ void remedy_add(struct finding *f, const char *format, ...)
     va_end(arguments);
 }
 
-/* Proxmox VE distributes and reloads the shared file, but only with quorum. Advice can wait for that. */
+/*
+ * Appends the instructions for Proxmox VE, where the shared file can be edited only with quorum. Without
+ * quorum, the user has to edit the node's own file, unless the finding is mere advice that can wait.
+ */
 static void act_on_proxmox(const struct facts *facts, enum remedy_action action, struct finding *f)
 {
     if (action == REMEDY_RELOAD)

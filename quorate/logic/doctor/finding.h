@@ -9,7 +9,7 @@
 #include "quorate/logic/doctor/check_id.h"
 #include "quorate/logic/words/words.h"
 
-/* Advice changes neither the status nor the exit status. */
+/* The severity of a finding. Advice affects neither the reported state nor the exit status. */
 enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
 
 enum daemon_id { DAEMON_CORE, DAEMON_DEVICE, DAEMON_ARBITER, DAEMON_COUNT };
@@ -62,14 +62,20 @@ struct finding {
 
     /* Short texts for notifications (notice.h), which replace "this node" and "here" with the host's name. */
     char title[FACTS_TEXT_SIZE]; /* if "", the first clause of `what` is used */
-    /* What the title leaves out of the cause. If it is "", `what` and `evidence` are used. */
+    /* The part of the cause that the title does not state. If it is "", `what` and `evidence` are used. */
     char short_what[FACTS_WHY_SIZE];
-    /* One action. If it is "", the remedy is used if that is one sentence, or else "Run quorate doctor". */
+    /*
+     * A single action to take. If it is "", a notification shows the full remedy if that is one sentence
+     * long, and "Run quorate doctor" otherwise.
+     */
     char short_remedy[FACTS_WHY_SIZE];
     bool costs_vote;
     bool is_planned; /* the cause is a clean shutdown */
     bool is_quiet;   /* the finding causes no notification */
-    /* The services may not work, so good news is held back until this finding has ended or been reported. */
+    /*
+     * The finding casts doubt on whether the services work. Notifications of good news are held back until it
+     * has ended or been reported.
+     */
     bool is_doubt;
     bool is_outage; /* services are down, or about to be */
 };
@@ -77,7 +83,7 @@ struct finding {
 /* Adds whole sentences to the remedy. Backticks enclose a command, as in words_add(). */
 void remedy_add(struct finding *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Sets the action, and adds to the remedy how it is done on this platform. */
+/* Sets the remedy's action, and appends instructions for that action on this platform. */
 void remedy_act(const struct facts *facts, enum remedy_action action, struct finding *f);
 
 /* Returns the check and its subject as arguments for quorate silence: "node_missing n2". */

@@ -11,7 +11,8 @@
 #include "quorate/logic/words/services.h"
 
 #define CAUSES_MAX 4
-#define PARENTS_MAX 3 /* above an instance are its resource, a group and a clone */
+/* An instance has at most this many ancestors: its resource, a group and a clone. */
+#define PARENTS_MAX 3
 
 const char *const severity_names[] = {"good", "advice", "warning", "problem"};
 
@@ -21,12 +22,14 @@ static check_function check_no_reserve, check_silenced_names;
 static const struct check {
     enum check_id id;
     const char *name;
-    check_function *check; /* NULL means check_boot() with `boot` */
+    /* The check's function. If it is NULL, check_boot() is called with `boot` instead. */
+    check_function *check;
     enum severity severity;
     enum subject_kind subject;
     enum boot_problem boot;
     enum cluster_state state; /* the check reports the clusters in this state */
-    unsigned needs;           /* enum need (facts.h); by default NEEDS_CORE, but see needs_of() */
+    /* The sources that the check needs (enum need in facts.h). needs_of() adds the defaults. */
+    unsigned needs;
     /* If one of these earlier checks has found something, this one would only repeat it, and is skipped. */
     enum check_id follows[CAUSES_MAX];
     /* The finding means that a vote is missing. It becomes a problem if this node has no vote to spare. */
@@ -206,7 +209,7 @@ static const struct check {
 
 /* ---- votes to spare ---- */
 
-/* Reported only if no other finding says which vote is missing. */
+/* Reports that this node has no vote to spare. It runs only if no other finding names a missing vote. */
 static bool check_no_reserve(const struct facts *facts, struct finding *f)
 {
     if (!outlook_is_fragile(facts))
@@ -244,7 +247,7 @@ static bool is_condition(const char *name)
     return false;
 }
 
-/* Returns the check with this name, or NULL, as for a daemon's condition. */
+/* Returns the check with this name, or NULL if there is none. Daemons' conditions are not in the table. */
 static const struct check *find_row(const char *name)
 {
     for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
@@ -270,7 +273,7 @@ const char *findings_check_name(enum check_id check)
     return "";
 }
 
-/* A problem cannot be silenced: a status of "all is well" must never hide it. */
+/* Refuses to silence a problem, because the status must never claim that all is well while there is one. */
 enum q_err findings_can_silence(const char *name, const char *subject, struct q_failure *why)
 {
     const struct check *check = find_row(name);
@@ -280,7 +283,9 @@ enum q_err findings_can_silence(const char *name, const char *subject, struct q_
                       "\"%s\" is not a check that can be silenced. Name a warning or a piece of advice, as "
                       "quorate doctor shows it under each.",
                       name);
-    /* Only a warning after a clean shutdown. */
+    /*
+     * This check is an exception, because it gives only a warning for a cluster that was shut down cleanly.
+     */
     if (check != NULL && check->check == check_clusters_vanished) {
         if (subject != NULL)
             return Q_OK;
@@ -374,7 +379,10 @@ bool findings_is_silenced(const struct facts *facts, const char *name, const cha
 
 static bool is_silenced(const struct facts *facts, const struct finding *f)
 {
-    /* The silence of a pending service only holds back its alarm. The cluster must not become "healthy". */
+    /*
+     * Silencing a pending service only delays its alarm. The finding still counts, so that the cluster is not
+     * called healthy.
+     */
     if (f->subject.kind == SUBJECT_SERVICE && f->is_quiet)
         return false;
     return (f->severity != SEVERITY_PROBLEM || f->is_acceptable) &&
@@ -401,9 +409,9 @@ const struct finding *findings_get(const struct findings *findings, const char *
 }
 
 /*
- * Returns whether a finding of a check in `follows` already explains this one. A silenced warning does not
- * count, or its effects would be reported nowhere; a silenced problem does. A cause on one node explains
- * nothing on another.
+ * Returns whether a check in `follows` has already reported the cause of this finding. A silenced problem
+ * counts as a cause. A silenced warning does not, because its effects would then be reported nowhere. If both
+ * checks have the same kind of subject, the cause must concern the same subject.
  */
 static bool is_explained(const struct check *check, const struct subject *subject,
                          const struct findings *findings)
@@ -444,7 +452,10 @@ static void insert(struct findings *findings, const struct finding *finding)
     findings->problems += finding_rank(finding) >= SEVERITY_WARNING;
 }
 
-/* These conditions of daemons become evidence of the named check's finding, which explains them better. */
+/*
+ * If a daemon reports one of these conditions and the matching check has a finding, the condition is added to
+ * that finding as evidence.
+ */
 static const struct {
     enum daemon_id daemon;
     enum condition_code code;
@@ -488,7 +499,10 @@ static struct finding *find_explanation(const char *condition, const struct find
     return NULL;
 }
 
-/* Each of a daemon's conditions becomes a finding named DAEMON.CODE, or the evidence for another one. */
+/*
+ * Adds a finding named DAEMON.CODE for each of a daemon's conditions. If another finding already explains the
+ * condition, adds it to that finding's evidence instead.
+ */
 static void add_conditions(const struct facts *facts, enum daemon_id daemon,
                            const struct conditions_facts *conditions, struct findings *findings)
 {
@@ -560,7 +574,7 @@ static bool run_check(const struct facts *facts, const struct check *check, enum
             break;
         if (check->check != NULL && !get_subject(facts, i, &f.subject))
             break;
-        /* The instances of a clone are one subject. */
+        /* Report each service only once, even if it is a clone with several instances. */
         if (is_explained(check, &f.subject, findings) || !fails(facts, check, i, &f) ||
             (f.subject.kind == SUBJECT_SERVICE && findings_get(findings, f.name, f.subject.name) != NULL))
             continue;
@@ -640,12 +654,18 @@ static enum absence absence_of_cluster(const struct arbiter_facts *arbiter, cons
 {
     const struct cluster_facts *cluster = served_find(arbiter, name);
 
-    /* The shutdown has a finding of its own, which replaces this one, or is silenced. */
+    /*
+     * A cluster that was shut down is not fixed. The finding about its shutdown, silenced or not, replaces
+     * this finding.
+     */
     if (cluster != NULL && cluster->state == CLUSTER_SHUT_DOWN)
         return ABSENCE_REMOVED;
     if (cluster != NULL)
         return cluster->state < check->state ? ABSENCE_FIXED : ABSENCE_UNKNOWN;
-    /* Upstream's arbiter does not list a cluster that has vanished. Nor does ours without its etcd. */
+    /*
+     * An unlisted cluster has been forgotten only if the arbiter would otherwise list it as vanished.
+     * Upstream's arbiter never does that, and ours cannot while its etcd is unusable.
+     */
     return arbiter->is_ours && arbiter->etcd_problem[0] == '\0' ? ABSENCE_REMOVED : ABSENCE_UNKNOWN;
 }
 
@@ -677,7 +697,7 @@ static enum absence find_absence(const struct facts *facts, const struct finding
         return ABSENCE_REMOVED;
     if (check.subject == SUBJECT_NODE && !f.subject.node->is_member && check.check != check_cannot_fence)
         return ABSENCE_UNKNOWN;
-    /* findings_find() leaves these two out while other findings say more. */
+    /* findings_find() skips these two checks while other findings are more specific, so run them here. */
     if ((check.check == check_no_reserve || check.check == check_unproven) && check.check(facts, &f))
         return ABSENCE_UNKNOWN;
     return ABSENCE_FIXED;

@@ -13,13 +13,14 @@
 
 extern const char *const severity_names[]; /* for programs: "warning" */
 
-/* Of one check, a terminal or a message shows only this many findings in full. */
+/* A terminal or a message shows at most this many findings of the same check in full. */
 #define FINDINGS_SHOWN_MAX 3
 
 /* A list of findings, valid as long as the facts are. Zero it once, and reuse it: it keeps its memory. */
 struct findings {
     unsigned count;
-    unsigned problems; /* how many unsilenced problems and warnings head the list */
+    /* The number of problems and warnings that are not silenced. They come first in the list. */
+    unsigned problems;
     /* Problems, warnings, advice, then whatever is silenced. Within each group, causes precede effects. */
     struct finding *list;
     size_t capacity;
@@ -28,12 +29,13 @@ struct findings {
 
 void findings_find(const struct facts *facts, struct findings *findings);
 
-/* Leaves one finding, which says that nothing is known. findings_find() does so if memory runs out. */
+/*
+ * Replaces the list with a single finding, which says that this host cannot be monitored. findings_find()
+ * calls this if memory runs out.
+ */
 void findings_fail(struct findings *findings);
 
-/*
- * Returns the worst severity among the problems; SEVERITY_GOOD if there is only advice, or all are silenced.
- */
+/* Returns the worst severity in the list. Returns SEVERITY_GOOD if every finding is advice or is silenced. */
 enum severity findings_worst(const struct findings *findings);
 
 /* Returns the exit status for these findings: 0, 1 or 2, as in quorate(8). */
@@ -53,7 +55,8 @@ enum check_id findings_check_id(const char *name);
 const char *findings_check_name(enum check_id check);
 
 /*
- * Returns what it means that this finding is not among the problems. `subject` is "" if the check has none.
+ * Returns why a finding is no longer among the problems and warnings. `subject` is "" if the check has no
+ * subjects.
  */
 enum absence findings_absence(const struct facts *facts, const struct findings *findings, const char *name,
                               const char *subject);
@@ -62,23 +65,21 @@ enum absence findings_absence(const struct facts *facts, const struct findings *
 bool findings_is_surplus(const struct findings *findings, unsigned index);
 
 /*
- * Checks the arguments of quorate silence. `subject` is NULL for all of a check's findings. Q_ERR_INVALID:
- * there is no such check, it is always a problem, it has no subjects, or it needs one.
+ * Checks the arguments of `quorate silence`. Pass NULL as `subject` to silence the whole check. Fails with
+ * Q_ERR_INVALID if the check does not exist or always reports a problem. Also fails if a subject is given for
+ * a check without subjects, or is missing where it is required.
  */
 enum q_err findings_can_silence(const char *name, const char *subject, struct q_failure *why);
 
 /* Returns whether a silence names this subject, a group or clone that contains it, or the whole check. */
 bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject);
 
-/*
- * Returns whether a silence names this subject, or its group or clone. One for the whole check does not
- * count.
- */
+/* Like findings_is_silenced(), but ignores a silence for the whole check. */
 bool findings_is_silenced_by_name(const struct facts *facts, const char *name, const char *subject);
 
 struct check_scope {
     enum subject_kind subject;
-    bool needs_node, needs_arbiter; /* the check applies only to such a host */
+    bool needs_node, needs_arbiter; /* the check applies only to a node, or only to an arbiter */
 };
 
 /* Describes where a check or a condition applies. */

@@ -26,7 +26,10 @@ void findings_put(const struct finding *finding, bool colour, struct q_buf *out)
     words_wrap(out, "  check  ", finding_id(finding).text);
 }
 
-/* Says since when losses are recorded. That none is reported means something only for that time. */
+/*
+ * Says since when losses of quorum have been recorded, unless that covers the last day. The reader might
+ * otherwise conclude that there were no earlier losses.
+ */
 static void put_recording(const struct facts *facts, struct q_buf *out)
 {
     char text[256] = "";
@@ -56,7 +59,7 @@ static void put_names(const char *label, const struct word_list *names, struct q
     words_wrap(out, label, words_list(names, "and").text);
 }
 
-/* In an emergency, advice is only named, so that the problem does not scroll away. */
+/* While there is a problem, advice is listed only by name, so that the problem does not scroll away. */
 void findings_put_all(const struct facts *facts, const struct findings *findings, bool colour,
                       struct q_buf *out)
 {

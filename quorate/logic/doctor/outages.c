@@ -9,7 +9,10 @@
 
 /* ---- what an issue means ---- */
 
-/* Returns whether the service's node is away, and the administrator has accepted that it cannot fail over. */
+/*
+ * Returns whether the service's node is unavailable, and the administrator has silenced no_takeover for the
+ * service.
+ */
 static bool waits_for_its_node(const struct facts *facts, const struct service *issue)
 {
     const struct services_report *report = &facts->services;
@@ -19,7 +22,7 @@ static bool waits_for_its_node(const struct facts *facts, const struct service *
         return false;
     for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
          node++) {
-        /* After a boot, this node has not seen where the service ran. */
+        /* If we do not know where the service ran, as after a boot, any node may be its node. */
         bool may_be_its_node = issue->node == report->node_count ||
                                services_find_node(facts, node) == report->nodes + issue->node;
 
@@ -35,7 +38,10 @@ static int64_t pending_s(const struct facts *facts, const struct service *issue)
     return MIN(issue->pending_s, facts->now - services_quorum_since(facts));
 }
 
-/* Returns for how long the service has waited for starts and promotions that are accepted as slow. */
+/*
+ * Returns for how long the service has waited for starts and promotions that the administrator has accepted
+ * as slow, by silencing service_pending.
+ */
 static uint32_t accepted_s(const struct facts *facts, const struct service_summary *service)
 {
     uint32_t sum_s = 0;
@@ -58,7 +64,10 @@ enum service_state outages_state(const struct facts *facts, const struct service
     if (!facts->core.quorate)
         return SERVICE_UNKNOWN;
     if (issue == NULL) {
-        /* The manager notices the loss of a node later than corosync does. */
+        /*
+         * If all of the service's nodes have left the ring, the probe's answer is out of date. The resource
+         * manager notices the loss of a node later than corosync does.
+         */
         if (service_nodes(service) != 0 && services_present_nodes(facts, service) == 0)
             return SERVICE_UNKNOWN;
         return service_state(&facts->services, service, context);
@@ -66,7 +75,7 @@ enum service_state outages_state(const struct facts *facts, const struct service
     if (service_has_no_place(&facts->services, service) &&
         findings_is_silenced_by_name(facts, findings_check_name(CHECK_SERVICE_STOPPED), service->name))
         return SERVICE_DISABLED;
-    /* A service that another node is starting is evidently not tied to the node that is away. */
+    /* The service waits for its own node only if no other member has an instance, not even a starting one. */
     if (services_present_nodes(facts, service) == 0 && waits_for_its_node(facts, issue))
         return SERVICE_STOPPED;
     context.quorate_s = facts->now - services_quorum_since(facts);
@@ -74,7 +83,10 @@ enum service_state outages_state(const struct facts *facts, const struct service
     return service_state(&facts->services, service, context);
 }
 
-/* Returns the state of the service that this issue keeps from working; SERVICE_UNKNOWN for other issues. */
+/*
+ * Returns the state of the issue's service. Returns SERVICE_UNKNOWN if the issue does not keep the service
+ * from working.
+ */
 static enum service_state state_of(const struct facts *facts, const struct service *issue)
 {
     if (!service_does_not_work(issue))
@@ -121,7 +133,8 @@ static const char *status_command(const struct facts *facts, const char *for_pac
 }
 
 /*
- * Returns the first member that the administrator has taken out of service, unless that is accepted; or NULL.
+ * Returns the first member that is in standby or maintenance mode, or NULL. Skips the nodes for which
+ * node_unavailable is silenced.
  */
 static const struct node_facts *find_withdrawn(const struct facts *facts)
 {
@@ -152,7 +165,9 @@ static const struct node_facts *blamed_node(const struct facts *facts, const str
     return NULL;
 }
 
-/* Turns a node's finding into an outage, if services are down for this cause and because of that node. */
+/*
+ * Turns a node's finding into an outage, if that node is to blame for services that are down with this cause.
+ */
 static void add_outage(const struct facts *facts, enum service_cause cause, struct finding *f)
 {
     struct word_list list = {0};
@@ -445,7 +460,7 @@ bool check_service_failing(const struct facts *facts, struct finding *f)
         SAY(f->what, "%s has failed several times on %s, most recently within the last hour.",
             words_name(issue->name).text, node_of(facts, issue));
     say_how_to_recover(facts, issue, f);
-    /* A message must name the cleanup, because the warning does not end without it. */
+    /* Put the whole remedy into notifications, because this warning lasts until the failure is cleaned up. */
     if (issue->cause == CAUSE_BANNED) {
         f->short_remedy[0] = '\0';
         SAY(f->short_remedy, "%s", f->remedy.text);

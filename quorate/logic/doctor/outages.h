@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Decides what it means that a service does not work. Pure.
+ * Decides how serious it is that a service does not work. Pure.
  *
- * The probe names every such service, unless the administrator has disabled it. So the burden of proof lies
- * on the good news: each of these issues leads to a finding, and only its weight is decided here.
+ * The probe reports an issue for every such service, unless the administrator has disabled the service. Each
+ * of these issues leads to a finding. This module decides only how severe the finding is.
  */
 #ifndef QUORATE_QUORATE_LOGIC_OUTAGES_H
 #define QUORATE_QUORATE_LOGIC_OUTAGES_H
@@ -11,8 +11,8 @@
 #include "quorate/logic/words/words.h"
 
 /*
- * Returns the state of a service, with what this node knows beyond the probe's answer: quorum, the members,
- * and what the administrator has silenced. Everything that quorate says about a service goes by this.
+ * Returns the state of a service. Besides the probe's answer, it considers quorum, the ring's members, and
+ * the administrator's silences. Everything that quorate says about a service is based on this state.
  */
 enum service_state outages_state(const struct facts *facts, const struct service_summary *service);
 
@@ -23,7 +23,7 @@ enum service_state outages_state(const struct facts *facts, const struct service
 /* Lists the services that are in one of these states: "db and web". */
 struct words outages_list(const struct facts *facts, unsigned states);
 
-/* Returns whether it is known where the services run, and no service is pending or unproven. */
+/* Returns whether it is known where the services run, and none is SERVICE_PENDING or SERVICE_UNPROVEN. */
 bool outages_are_settled(const struct facts *facts);
 
 #endif

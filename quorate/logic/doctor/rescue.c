@@ -8,7 +8,10 @@
 #include "quorate/logic/words/vote.h"
 #include "quorate/logic/words/words.h"
 
-/* Returns the field of the device's cause that lists the awaited nodes. They may have left the node list. */
+/*
+ * Returns the name of the field, in the device's cause, that lists the nodes for which we wait. These nodes
+ * need not be in the node list any more.
+ */
 static const char *awaited_key(const struct facts *facts)
 {
     return vote_waits_for_data(&facts->device.cause) ? "current" : "peers";
@@ -45,7 +48,10 @@ static bool is_heard(const struct node_facts *node)
     return false;
 }
 
-/* Adds the node that `word` names. Returns false after a refusal. */
+/*
+ * Adds the node that `word` names. If it is unknown or still running, writes the reason to rescue->text and
+ * returns false.
+ */
 static bool add_node(const struct facts *facts, const char *word, struct word_list *names, bool *named,
                      struct rescue *rescue)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What `quorate confirm-off` can do for this node, given the nodes that an administrator says are off. Pure.
+ * Plans how `quorate confirm-off` can give this node quorum, once an administrator has said which nodes are
+ * off. Pure.
  */
 #ifndef QUORATE_QUORATE_RESCUE_H
 #define QUORATE_QUORATE_RESCUE_H
@@ -11,7 +12,8 @@ enum rescue_way {
     RESCUE_REFUSED, /* `text` says why */
     RESCUE_BY_HAND, /* the device cannot give this node quorum: `text` has the steps */
     RESCUE_CONFIRM, /* tell the device, which tells the arbiter */
-    RESCUE_FORCE    /* there is no arbiter either, so the vote must be forced: `text` is the warning */
+    /* The arbiter is unreachable too, so the vote must be forced. `text` holds the warning. */
+    RESCUE_FORCE
 };
 
 struct rescue {
@@ -19,11 +21,14 @@ struct rescue {
     char ids[FACTS_WHY_SIZE];   /* the IDs of the nodes that are off, each preceded by a space */
     char names[FACTS_WHY_SIZE]; /* their names, such as "n3 and n4" */
     uint32_t count;
-    char loss[FACTS_WHY_SIZE];     /* which writes may be lost; "": none, as far as is known */
+    char loss[FACTS_WHY_SIZE];     /* which writes may be lost, or "" if no loss is known */
     char text[2 * FACTS_WHY_SIZE]; /* may have several lines */
 };
 
-/* Plans how to get quorum without the nodes in `words`: names or IDs, then NULL. Corosync must answer. */
+/*
+ * Plans how to get quorum without the nodes in `words`, a NULL-terminated array of names or IDs. `facts` must
+ * include an answer from corosync.
+ */
 void rescue_plan(const struct facts *facts, const char *const *words, struct rescue *rescue);
 
 /* Appends "quorate confirm-off n3 n4", with all the nodes that this one may be waiting for. */

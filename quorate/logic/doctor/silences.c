@@ -35,14 +35,17 @@ static enum q_err check_node(const struct core_facts *core, const char *name, co
     return Q_OK;
 }
 
-/* Refuses a name that the manager does not know. While that is stopped, any name may be right. */
+/*
+ * Refuses a service name that the resource manager does not know. Accepts any name if the list of names is
+ * incomplete, as when the manager is stopped.
+ */
 static enum q_err check_service(const struct facts *facts, const char *subject, struct q_failure *why)
 {
     const struct service *service;
 
     if (!facts->services.has_all_names || services_parent(facts, subject) != NULL)
         return Q_OK;
-    /* The administrator's own probe may have added this service to the manager's. */
+    /* Also accept a service that only the administrator's custom probe reports. */
     for (uint32_t i = 0; (service = services_get(facts, i)) != NULL; i++) {
         if (strcmp(service->name, subject) == 0)
             return Q_OK;
@@ -55,7 +58,7 @@ static enum q_err check_service(const struct facts *facts, const char *subject, 
                   subject);
 }
 
-/* Returns whether the whole cluster, less these votes, would lose quorum with one more node. */
+/* Returns whether a cluster that has lost `lost` of its votes would lose quorum if one more node failed. */
 static bool leaves_no_reserve(const struct core_facts *core, uint32_t lost)
 {
     return core->counts_votes && core->quorum > 1 && facts_all_votes(core) <= core->quorum + lost;

@@ -6,8 +6,8 @@
 #include "quorate/logic/doctor/findings.h"
 
 /*
- * Checks a new silence against this host. `subject` is NULL for the whole check. Q_ERR_INVALID: it would have
- * no effect. Otherwise `limit` has sentences about what will still be reported, or "".
+ * Checks a new silence against this host. `subject` is NULL for the whole check. Fails with Q_ERR_INVALID if
+ * the silence would have no effect. On success, `limit` says what will still be reported, or is "".
  */
 enum q_err silences_check(const struct facts *facts, const struct findings *findings, const char *name,
                           const char *subject, struct words *limit, struct q_failure *why);

@@ -22,8 +22,8 @@ static const char *const blockers[] = {
 /* ---- one service ---- */
 
 /*
- * Returns whether this instance has to move if its node goes. A clone's instance need not, if the clone also
- * runs on another available node.
+ * Returns whether this instance has to move if its node goes down. An instance of a clone does not have to
+ * move if another available node runs the clone in the same role or a higher one.
  */
 static bool must_move(const struct services_report *report, const struct service *service)
 {
@@ -53,8 +53,8 @@ static bool has_other_node(const struct facts *facts, const struct service *serv
 }
 
 /*
- * Returns whether the service must move, but no other node is available. Maintenance mode makes a node's
- * services unmanaged, but they are meant to be managed again.
+ * Returns whether the service must move, but no other node is available. Unmanaged services are skipped,
+ * except on an unavailable node: maintenance mode makes services unmanaged only temporarily.
  */
 static bool lacks_node(const struct facts *facts, const struct service *service)
 {
@@ -113,7 +113,7 @@ bool takeover_has_known_cause(const struct facts *facts)
         if (one->cause == CAUSE_BANNED &&
             !findings_is_silenced(facts, findings_check_name(CHECK_SERVICE_FAILING), one->name))
             return true;
-        /* The guests of Proxmox VE do not depend on each other. */
+        /* An unmanaged guest of Proxmox VE does not count, because guests do not depend on each other. */
         if (one->cause == CAUSE_UNMANAGED && !facts->proxmox.is_here &&
             !findings_is_silenced(facts, findings_check_name(CHECK_NO_TAKEOVER), one->name))
             return true;
@@ -122,8 +122,8 @@ bool takeover_has_known_cause(const struct facts *facts)
 }
 
 /*
- * Reports a service that would not fail over. If no other node is available at all, the findings about those
- * nodes say so.
+ * Reports a service that would not fail over. If no other node is available at all, it reports nothing,
+ * because those nodes have findings of their own.
  */
 bool check_takeover(const struct facts *facts, struct finding *f)
 {
@@ -213,7 +213,10 @@ static bool moves(const struct facts *facts, const struct service *service)
            !stops(facts, service);
 }
 
-/* Explains the worst blocker or doubt, and names the other services. */
+/*
+ * Looks in the forecast for services that would not, or might not, move off this node. Explains the worst
+ * case in `why`, and names all services that are at risk.
+ */
 static enum can_stop find_blockers(const struct facts *facts, const struct node_facts *node,
                                    struct words *why)
 {
@@ -245,7 +248,7 @@ static enum can_stop find_blockers(const struct facts *facts, const struct node_
     return is_doubt(worst) ? CAN_STOP_UNKNOWN : CAN_STOP_NO;
 }
 
-/* Returns why the forecast does not hold, as a sentence; or NULL if it does. */
+/* Returns a sentence on why the forecast cannot be trusted, or NULL if it can. */
 static const char *find_problem(const struct services_report *report)
 {
     if (report->problem[0] != '\0')
@@ -258,8 +261,8 @@ static const char *find_problem(const struct services_report *report)
 }
 
 /*
- * Says why the forecast's assumption that every start succeeds may not hold. Returns false if nothing
- * suggests that.
+ * Returns whether a service might fail to start, and if so says why. The forecast does not cover this,
+ * because it assumes that every start succeeds.
  */
 static bool find_doubt(const struct facts *facts, const struct node_facts *node, struct words *why)
 {
@@ -303,7 +306,7 @@ enum can_stop takeover_find(const struct facts *facts, const struct node_facts *
             SAY(why->text, "only managed services fail over. Move or stop the other services first.");
         return CAN_STOP_NO;
     }
-    /* An idle node without quorum is of no use to the services. */
+    /* Without quorum, stopping a node that runs nothing cannot harm the services. */
     if (!facts->core.quorate && facts->services.problem[0] == '\0' && moving.count + stopping.count == 0)
         return CAN_STOP_YES;
     if (problem != NULL) {

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whether the services would survive the loss of a node. Nothing here imitates a scheduler: they do unless
- * no other node is available, or the probe's forecast names a blocker. Pure.
+ * Decides whether the services would survive the loss of a node. Pure.
+ *
+ * This module does not imitate a scheduler. It assumes that a service survives, unless no other node is
+ * available or the probe's forecast names an obstacle.
  */
 #ifndef QUORATE_QUORATE_LOGIC_TAKEOVER_H
 #define QUORATE_QUORATE_LOGIC_TAKEOVER_H
@@ -10,9 +12,9 @@
 #include "quorate/logic/words/words.h"
 
 /*
- * Returns whether the services allow the shutdown of a member. Appends sentences to `why`: the reason or,
- * with a yes, what moves and what stops. A service may stop if no_takeover is silenced for it, unless the
- * shutdown would then hang.
+ * Returns whether a member can be shut down without harm to the services. If so, appends to `why` which
+ * services move and which stop. Otherwise it appends the reason. A service is allowed to stop if no_takeover
+ * is silenced for it, unless the shutdown would then hang.
  */
 enum can_stop takeover_find(const struct facts *facts, const struct node_facts *node, struct words *why);
 

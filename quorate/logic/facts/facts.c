@@ -51,7 +51,10 @@ bool facts_is_missing(const struct node_facts *node)
 
 bool facts_is_node(const struct facts *facts)
 {
-    /* On a busy arbiter's host it may take too long to find out that there is no corosync. */
+    /*
+     * A timeout does not show that corosync exists. On a busy arbiter's host, even finding no corosync may
+     * time out.
+     */
     return facts->file.known || facts->core.state == SOURCE_ANSWERS || facts->core.state == SOURCE_DENIED;
 }
 
@@ -117,7 +120,10 @@ enum obstacle facts_obstacle(const struct facts *facts)
     /* A test connection sends no node ID, so only the device can know of a duplicate. */
     if (facts->connect_test.has_passed)
         return reported == OBSTACLE_DUPLICATE ? reported : OBSTACLE_SETTINGS;
-    /* A device that does not run reports nothing, and only the doctor makes a test connection. */
+    /*
+     * If the device is not running, rely on the check of the store. The device reports nothing then, and only
+     * the doctor makes a test connection.
+     */
     if (facts->device.state == SOURCE_ABSENT && facts->store.contents.problem[0] != '\0')
         return OBSTACLE_NO_CERTIFICATE;
     return facts->connect_test.obstacle != OBSTACLE_UNKNOWN ? facts->connect_test.obstacle : reported;
@@ -190,8 +196,8 @@ const struct node_facts *facts_arbiter_node(const struct facts *facts)
     bool is_alone = count_connected(facts) <= 1 && core->node_count > 1;
 
     /*
-     * If several nodes find the arbiter at a local address, they use tunnels or proxies. With only one node
-     * connected, that cannot be ruled out.
+     * A local address counts only if exactly one of several connected nodes uses one. If several nodes do,
+     * they use tunnels or proxies. With only one node connected, we cannot tell.
      */
     if (id != 0 && !is_alone)
         return list == NULL ? facts_node(core, id) : NULL;
@@ -216,7 +222,10 @@ bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts 
 {
     const struct device_facts *device = &facts->device;
 
-    /* An arbiter that has just rebooted does not know of the lease on which the node may still be voting. */
+    /*
+     * Wait two lease periods before drawing this conclusion. An arbiter that has just rebooted does not know
+     * about a lease that the node may still hold.
+     */
     return node->has_device_vote && facts_is_absent(facts, node) && !device->promised &&
            !fields_has_id(device->presence, "leased", node->id) &&
            facts->now - device->presence_since > 2 * device->lease_ms / 1000;
@@ -346,7 +355,10 @@ uint32_t facts_vote_lasts_s(const struct device_facts *device)
         return ((device->connected ? device->lease_ms : device->lease_left_ms) + 500) / 1000;
     if (!device->connected)
         return left_s;
-    /* The lease is renewed twice a second, so a little less than 300 s is left of "5 minutes". */
+    /*
+     * Round up to the full length of the lease. It is renewed twice a second, so a lease of 5 minutes always
+     * has slightly less than 300 s left.
+     */
     return left_s % 60 >= 55 ? left_s + 60 - left_s % 60 : left_s + 1;
 }
 

@@ -51,7 +51,9 @@ struct conditions_facts {
     struct condition_facts list[FACTS_CONDITIONS_MAX];
 };
 
-/* Values of corosync.conf, in the file and in the running corosync: conf_key_names[] has their paths. */
+/*
+ * The keys that are read from corosync.conf and from the running corosync. conf_key_names[] has their paths.
+ */
 enum conf_key {
     CONF_CLUSTER_NAME,
     CONF_VERSION,
@@ -88,7 +90,7 @@ struct settings_facts {
 
 struct config_file_facts {
     bool known;
-    char value[CONF_KEY_COUNT][FACTS_TEXT_SIZE]; /* "": not set */
+    char value[CONF_KEY_COUNT][FACTS_TEXT_SIZE]; /* "" if the key is not set */
 };
 
 /* The path from this node to another over one network. */
@@ -107,12 +109,16 @@ struct link_facts {
 struct node_facts {
     uint32_t id;
     uint32_t votes;
-    bool is_configured;         /* the node is in the node list */
-    bool is_member;             /* the node is in this host's ring */
-    bool has_device;            /* a member whose device is registered with its corosync and alive */
-    bool has_device_vote;       /* a member that counts the device's votes */
-    bool has_registered_device; /* a member whose device is registered, even if it has died since */
-    bool left_without_device;   /* a former member whose device had unregistered, as at a shutdown */
+    bool is_configured; /* the node is in the node list */
+    bool is_member;     /* the node is in this host's ring */
+    /* The node is a member, and its device is registered and alive. */
+    bool has_device;
+    /* The node is a member, and its device casts the vote. */
+    bool has_device_vote;
+    /* The node is a member, and its device is registered, though it may have died since. */
+    bool has_registered_device;
+    /* The node has left the ring, and had no registered device by then, as after a clean shutdown. */
+    bool left_without_device;
     bool is_unseen;             /* the node has not been a member since corosync started here */
     bool master_wins;           /* the node's device has enabled master_wins */
     uint64_t config_version;    /* a member's running totem.config_version, or 0 */
@@ -122,13 +128,13 @@ struct node_facts {
     struct link_facts links[FACTS_LINKS_MAX];
 };
 
-/* An interface of this node that has an address of a link. */
+/* The local network interface that a link uses. */
 struct interface_facts {
-    char name[16]; /* "": not known */
+    char name[16]; /* "" if unknown */
     uint32_t mtu;
 };
 
-/* What corosync counts, since its start, about the ring and the processor time it gets. */
+/* Corosync's statistics and timeouts for the ring. */
 struct ring_facts {
     bool known;
     uint64_t tokens_lost;
@@ -136,7 +142,7 @@ struct ring_facts {
     uint64_t sent_again; /* retransmitted messages */
     uint32_t token_ms;   /* the token timeout */
     uint32_t consensus_ms;
-    uint32_t pause_ms; /* the longest recent time in which corosync did not get to run; 0: none */
+    uint32_t pause_ms; /* corosync's longest scheduling pause in the last 24 hours, or 0 */
 };
 
 /* Corosync, as votequorum and cmap see it. */
@@ -148,17 +154,25 @@ struct core_facts {
     bool waits_for_all; /* quorum is withheld until all nodes have been seen at once */
     bool two_node;
     bool wait_for_all, auto_tie_breaker, allow_downscale,
-        last_man_standing;           /* the options that are in force */
-    uint32_t expected_votes_barrier; /* allow_downscale does not go below it */
-    uint32_t removed_id; /* a former member that is no longer in the node list; 0: corosync remembers none */
+        last_man_standing; /* the options that are in force */
+    /* allow_downscale does not lower the expected votes below this value. */
+    uint32_t expected_votes_barrier;
+    /*
+     * The ID of a former member that is no longer in the node list, or 0 if corosync remembers no such node.
+     */
+    uint32_t removed_id;
     uint32_t own_id;
     char ring_id[32]; /* "1.1e", as corosync-quorumtool shows it */
     uint32_t own_expected_votes;
-    uint32_t expected_votes; /* the most that any member expects: quorum is counted from them */
-    uint32_t total_votes;    /* the members' votes, plus the device's if it votes yes */
-    uint32_t quorum;         /* the votes needed for quorum */
-    uint32_t device_votes;   /* the votes that the device can cast; 0 if there is no device */
-    /* If this node's address in the node list is a name for 127.x.y.z: that name, and the address. */
+    /* The highest expected votes of any member. The quorum is computed from this value. */
+    uint32_t expected_votes;
+    uint32_t total_votes;  /* the members' votes, plus the device's if it votes yes */
+    uint32_t quorum;       /* the votes needed for quorum */
+    uint32_t device_votes; /* the votes that the device can cast; 0 if there is no device */
+    /*
+     * If corosync has bound to a 127.x.y.z address in a cluster of several nodes, these hold the configured
+     * name and that address. Otherwise they are "".
+     */
     char loopback_name[FACTS_TEXT_SIZE];
     char loopback_address[FACTS_TEXT_SIZE];
     bool has_reloaded;
@@ -172,7 +186,7 @@ struct core_facts {
     struct node_facts nodes[FACTS_NODES_MAX]; /* ascending by id */
 };
 
-/* The device's settings by which the arbiter decides. */
+/* The device's settings that affect the arbiter's decisions. */
 struct device_rules {
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;
@@ -203,8 +217,9 @@ struct device_facts {
     struct wire_weight weight;
     /* The weights of all nodes, as far as the arbiter has told the device. */
     struct wire_weights weights;
-    bool is_planned; /* the arbiter has not seen this configuration yet */
-    /* In a plan: the services' weights will decide a tie, but are not known yet. */
+    /* These facts are a prediction (plan.h), so the arbiter has not seen this configuration yet. */
+    bool is_planned;
+    /* Set only in a prediction. The services' weights will decide a tie, but are not known yet. */
     bool will_have_weights;
     enum wire_heuristics heuristics; /* the latest result */
     /* Our device's sentence about how this node can vote without the arbiter. */
@@ -214,7 +229,8 @@ struct device_facts {
     char why[FACTS_WHY_SIZE];
     /* The reason for the vote as codes. Base all conclusions on these, never on `why`. */
     struct cause cause;
-    char presence[FIELDS_SIZE]; /* what our arbiter sees (qnetd/logic/presence.c); "": not known */
+    /* What our arbiter reports about the nodes (qnetd/logic/presence.c), or "" if that is unknown. */
+    char presence[FIELDS_SIZE];
     int64_t presence_since;
     int64_t configured_ms; /* when our device last read the configuration */
     bool has_reloaded;     /* configured_ms is from a reload, not from the device's start */
@@ -234,14 +250,17 @@ struct connect_test_facts {
     char host[FACTS_TEXT_SIZE];
     bool has_passed; /* nothing was wrong */
     enum obstacle obstacle;
-    char why[FACTS_WHY_SIZE]; /* what went wrong, and what to do; "": nothing */
+    char why[FACTS_WHY_SIZE]; /* what went wrong and what to do, or "" */
 };
 
 /* One of the arbiter addresses that the device may connect to. */
 struct candidate_facts {
     char address[64];
     bool has_arbiter;
-    /* Tells arbiters apart. All arbiters of an etcd group have the same ID, and so have all of upstream's. */
+    /*
+     * Identifies the arbiter. The arbiters of an etcd group share one ID, and all upstream arbiters look
+     * alike.
+     */
     char arbiter_id[32];
 };
 
@@ -256,7 +275,8 @@ struct guest_facts {
 struct tested_facts {
     char failures[FACTS_WHY_SIZE];
     int64_t not_after; /* when the first of the arbiters' certificates expires */
-    int64_t ahead_s;   /* an arbiter's clock minus this node's; upstream's arbiter does not say */
+    /* How far an arbiter's clock is ahead of this node's. Upstream's arbiter does not report its time. */
+    int64_t ahead_s;
     /* The arbiter's addresses. They are queried only if there are several. */
     struct candidate_facts candidates[FACTS_CANDIDATES_MAX];
     struct guest_facts guest;
@@ -279,7 +299,7 @@ struct store_facts {
     struct store_contents contents;
 };
 
-/* A certificate: the node's for the arbiter, or that of the arbiter on this host. */
+/* The validity period of this node's certificate, or of the local arbiter's. */
 struct certificate_facts {
     bool known;
     int64_t not_before, not_after; /* seconds since 1970 */
@@ -291,7 +311,8 @@ struct served_node {
     uint32_t partition;  /* the lowest node ID in its partition */
     uint32_t extended_s; /* the length of the extended lease that the node may hold */
     bool connected;
-    bool has_vote; /* for a disconnected node: its vote may still count */
+    /* The node has the vote. If the node is disconnected, this means that its vote may still count. */
+    bool has_vote;
     /*
      * The node has not connected since the arbiter restarted, so last_contact is only the time of that start.
      */
@@ -299,7 +320,7 @@ struct served_node {
     bool was_stopped; /* its device has announced a clean shutdown */
     int64_t last_contact;
     int64_t certificate_expires;
-    char name[FACTS_TEXT_SIZE]; /* "": not known; see served_name() */
+    char name[FACTS_TEXT_SIZE]; /* "" if unknown; see served_name() */
     char address[64];
 };
 
@@ -314,14 +335,19 @@ enum cluster_state {
     CLUSTER_STATE_COUNT
 };
 
-/* A cluster that the arbiter on this host serves, or misses. */
+/* A cluster that the arbiter on this host serves, or remembers although no node is connected. */
 struct cluster_facts {
     char name[FACTS_TEXT_SIZE];
-    char decision[FACTS_TEXT_SIZE]; /* "ffsplit: 1 against 1, ..."; an upstream arbiter does not say */
+    /* The latest decision, such as "ffsplit: 1 against 1, ...". Upstream's arbiter does not report it. */
+    char decision[FACTS_TEXT_SIZE];
     /* The decision as codes; see overview_cause() in qnetd/status/json.c. */
     struct cause cause;
-    char last_seen[32];      /* if no node is connected: "16:07", with the date unless it is today */
-    uint32_t expected_votes; /* the most that any of our devices reports */
+    /*
+     * When a node was last heard, such as "16:07", with the date unless it is today. Set only if no node is
+     * connected.
+     */
+    char last_seen[32];
+    uint32_t expected_votes; /* the highest expected votes that a Quorate device has reported */
     uint32_t node_count;
     struct served_node *nodes; /* the configured or connected nodes, ascending by ID */
 
@@ -362,11 +388,13 @@ struct arbiter_facts {
     size_t cluster_capacity;
     struct cluster_facts *clusters;         /* the worst first */
     uint32_t in_state[CLUSTER_STATE_COUNT]; /* the number of clusters in each state */
-    /* The arbiter's log of decisions has had this many entries, including the nodes that arrived and left. */
+    /*
+     * The number of the newest entry in the arbiter's decision log. Arrivals and departures are entries too.
+     */
     uint64_t newest_entry;
     /*
-     * The arbiter started at this time, in seconds since 1970; 0 if it does not say. The text has
-     * milliseconds too.
+     * When the arbiter started, in seconds since 1970, or 0 if unknown. started_text has the same time with
+     * milliseconds.
      */
     int64_t started;
     char started_text[40];
@@ -375,7 +403,7 @@ struct arbiter_facts {
 enum change_state {
     CHANGE_NONE,
     CHANGE_WAITING,   /* the command waits for other nodes; this node is unchanged */
-    CHANGE_FAILED,    /* the command has failed in the background, unseen */
+    CHANGE_FAILED,    /* the command has failed, perhaps in the background */
     CHANGE_UNFINISHED /* this node has neither the old state nor the new one */
 };
 
@@ -392,8 +420,8 @@ struct notify_facts {
     uint32_t count;
     bool has_sender;
     bool sender_is_manual;        /* systemd does not start the sender at boot */
-    char ignored[FACTS_WHY_SIZE]; /* files that cannot be used, and why; in sentences */
-    char failing[FACTS_WHY_SIZE]; /* targets and hooks that keep failing, and why; in sentences */
+    char ignored[FACTS_WHY_SIZE]; /* sentences on which files cannot be used, and why */
+    char failing[FACTS_WHY_SIZE]; /* sentences on which targets and hooks keep failing, and why */
 };
 
 #define PROXMOX_OWN_FILE "/etc/corosync/corosync.conf"
@@ -473,8 +501,8 @@ struct facts {
     bool examination_timed_out;
     unsigned examination_lacked; /* facts_lacking() at the time of those slow checks */
     bool files_timed_out;
-    const struct history *history; /* NULL: not known */
-    /* These events are from the log of the arbiter on this host. Only the page has them; otherwise NULL. */
+    const struct history *history; /* NULL if unknown */
+    /* The events from the local arbiter's decision log. It is NULL except in `quorate serve`. */
     const struct history *arbiter_history;
     /* This is NULL unless the command shows the services' history. */
     const struct service_history *service_history;
@@ -484,7 +512,8 @@ struct facts {
 
 /* The sources of facts that a check needs in order to detect its problem. */
 enum need {
-    NEEDS_CORE = 1 << 0, /* without corosync, the next six are lacking too */
+    /* Corosync answers. If it does not, the next six sources count as missing too. */
+    NEEDS_CORE = 1 << 0,
     NEEDS_QUORUM = 1 << 1,
     NEEDS_ALL_NODES = 1 << 2,
     NEEDS_PROBE = 1 << 3,
@@ -492,7 +521,7 @@ enum need {
     NEEDS_CONNECTION = 1 << 5, /* the device is connected to its arbiter */
     NEEDS_CERTIFICATE = 1 << 6,
     NEEDS_ARBITER = 1 << 7,     /* the arbiter on this host answers */
-    NEEDS_EXAMINATION = 1 << 8, /* the slow look at the certificate stores and at `boot` */
+    NEEDS_EXAMINATION = 1 << 8, /* the slow checks of the certificate stores and boot files */
     NEEDS_FORECAST = 1 << 9     /* the probe's forecast of a failover */
 };
 
@@ -511,12 +540,15 @@ enum device_tls facts_conf_tls(const struct config_file_facts *conf);
 uint32_t facts_conf_without_arbiter_s(const struct config_file_facts *conf);
 bool facts_conf_stale_waits(const struct config_file_facts *conf);
 
-/* Returns the rules that this node's device has told the arbiter, or the configured ones if it is silent. */
+/*
+ * Returns the rules that this node's device has told the arbiter, or the configured ones if the device has
+ * not reported them.
+ */
 struct device_rules facts_device_rules(const struct facts *facts);
 
 /*
- * Returns for how many seconds the device would keep its vote without the arbiter; WIRE_FOREVER_S: without
- * end. 0: it has no vote, or does not say.
+ * Returns for how many seconds the device would keep its vote without the arbiter, or WIRE_FOREVER_S if there
+ * is no limit. Returns 0 if the device has no vote, or does not report its lease.
  */
 uint32_t facts_vote_lasts_s(const struct device_facts *device);
 
@@ -534,7 +566,10 @@ bool facts_tls_is_off(const struct facts *facts);
 /* Returns whether the ring uses a key. */
 bool facts_is_encrypted(const struct config_file_facts *conf);
 
-/* Returns what keeps a device that is not connected from its arbiter: by a test, or as our device says. */
+/*
+ * Returns why the device cannot connect to its arbiter, based on a test connection or on the device's own
+ * report.
+ */
 enum obstacle facts_obstacle(const struct facts *facts);
 
 /* Copies the name or address of the first arbiter in facts_conf(); "" if there is none. */
@@ -543,7 +578,7 @@ void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE]);
 /* Returns the other node of a two-node cluster, if it is a member; otherwise NULL. */
 const struct node_facts *facts_peer(const struct core_facts *core);
 
-/* Returns the node on which the arbiter runs; NULL: none, as far as is known. */
+/* Returns the node on which the arbiter runs, or NULL if it is not known to run on a node. */
 const struct node_facts *facts_arbiter_node(const struct facts *facts);
 
 /* Returns whether our arbiter says that this node is not connected to it. */
@@ -559,7 +594,7 @@ bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts 
 const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
                                                   const struct candidate_facts **first);
 
-/* Return how many nodes a filter (see below) accepts, and how many votes those have. */
+/* These count the nodes that a filter (see below) accepts, or the votes of those nodes. */
 uint32_t facts_count_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *));
 uint32_t facts_count_votes(const struct core_facts *core, bool (*wanted)(const struct node_facts *));
 
@@ -567,8 +602,8 @@ uint32_t facts_count_votes(const struct core_facts *core, bool (*wanted)(const s
 uint32_t facts_count_configured(const struct core_facts *core);
 
 /*
- * Returns the votes that the cluster has when nothing is missing. Corosync's expected votes can be fewer: on
- * a node that has started alone, they lack the device's until the others join.
+ * Returns the cluster's total votes when all nodes and the device are present. Corosync's expected votes can
+ * be lower, because a node that has started alone does not include the device's votes until the others join.
  */
 uint32_t facts_all_votes(const struct core_facts *core);
 
@@ -584,15 +619,15 @@ bool facts_is_member(const struct node_facts *node);
 bool facts_is_missing(const struct node_facts *node);
 
 /*
- * Returns whether a node has left by a clean shutdown. Only its device shows that, so it is unknown without
- * one.
+ * Returns whether a node was shut down cleanly. The only sign is that its device unregistered first, so this
+ * is always false in a cluster without a device.
  */
 bool facts_was_shut_down(const struct facts *facts, const struct node_facts *node);
 
 /* Returns whether nodes are missing, and all of them were shut down cleanly. */
 bool facts_missing_were_shut_down(const struct facts *facts);
 
-/* Returns the node that a user means. A name takes precedence over an ID. NULL: there is no such node. */
+/* Finds a node by its name or, failing that, by its ID. Returns NULL if there is no such node. */
 const struct node_facts *facts_find_node(const struct core_facts *core, const char *word);
 
 #endif

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A key's path can be divided between sections and a dotted name in any way. And reports are made when
- * something is wrong, so a secret may be misspelt or in the wrong section. We therefore look at each part of
- * the path by itself, and also hide any value that looks like a command or a key.
+ * Secrets are detected generously. A key's path can be split between sections and a dotted name in any way.
+ * Also, reports are made when something is wrong, so a secret key may be misspelt or in the wrong section. We
+ * therefore check each part of the path separately, and also hide any value that looks like a command or a
+ * key.
  */
 #include "quorate/logic/facts/redact.h"
 
@@ -13,7 +14,8 @@
 #include "common/base/text.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
-#define PLAIN_LENGTH_MAX 100 /* totem.key has at least 127 characters */
+/* Anything longer than this is hidden, since it may be totem.key, which has at least 127 characters. */
+#define PLAIN_LENGTH_MAX 100
 #define INDENT 4
 
 static bool has_part(const char *name, const char *wanted)
@@ -40,7 +42,10 @@ bool redact_is_secret(const char *name)
            strstr(name, "secret") != NULL;
 }
 
-/* If a key's colon is missing, the reader may take much of its value for the name. */
+/*
+ * Returns whether this looks like a real name. If a line lacks its colon, the parser may return part of a
+ * secret value as the name.
+ */
 static bool is_name(const char *name)
 {
     return name[strspn(name, NAME_CHARACTERS)] == '\0' && strlen(name) <= PLAIN_LENGTH_MAX;

@@ -8,7 +8,7 @@
 /*
  * Writes the sections and keys into the empty buffer `out`, without comments, the ring's key, or the
  * arguments of commands. After a syntax error a secret could be anywhere, so `out` then only has a comment
- * that names the error. There is no terminator.
+ * that names the error. The output is not NUL-terminated.
  */
 void redact_conf(const char *text, size_t size, struct q_buf *out);
 

@@ -71,7 +71,8 @@ static bool is_subsystem(const char *name)
 }
 
 /*
- * Finds the key that names the section which the reader has just entered. It may be anywhere in the section.
+ * Finds the label, such as the link number, of the section that the reader has just entered. It reads ahead,
+ * because the key with the label may be anywhere in the section.
  */
 static void find_label(struct conf_reader reader, bool (*is_label)(const char *),
                        char label[CONF_LINE_MAX + 1])
@@ -154,7 +155,7 @@ bool settings_read_node(struct conf_reader *reader, struct node_facts *node)
 
 /* ---- the comparison ---- */
 
-/* Corosync stores numbers as such, so "03000" becomes "3000". */
+/* Compares a value in the file with corosync's. Corosync parses numbers, so "03000" equals "3000". */
 static bool is_same(const char *written, const char *used)
 {
     char *end, number[32];
@@ -174,7 +175,8 @@ static bool is_generated(const struct facts *facts, const char *key)
 }
 
 /*
- * Finds an option that is not in force: upstream shows it in cmap after a reload, but reads it only at start.
+ * Finds an option that is set but not in force. Upstream's corosync shows these options in cmap after a
+ * reload, but applies them only at startup.
  */
 static bool find_ineffective(const struct facts *facts, struct setting_difference *difference)
 {
@@ -195,7 +197,10 @@ static bool find_ineffective(const struct facts *facts, struct setting_differenc
     return false;
 }
 
-/* Finds a setting that is in force, although the file has lost it and a reload has dropped it from cmap. */
+/*
+ * Finds a setting that is still in force, although it was deleted from the file and a reload has removed it
+ * from cmap.
+ */
 static bool find_deleted(const struct facts *facts, struct setting_difference *difference)
 {
     const struct core_facts *core = &facts->core;
@@ -214,7 +219,10 @@ static bool find_deleted(const struct facts *facts, struct setting_difference *d
     return core->has_reloaded;
 }
 
-/* Excludes bindnetaddr, which corosync replaces with the node's address, and totem.key, which it may hide. */
+/*
+ * Returns whether this key can be compared with the file. Corosync replaces bindnetaddr with the node's
+ * address, and may hide totem.key.
+ */
 static bool is_comparable(const char *key)
 {
     return strcmp(strrchr(key, '.'), ".bindnetaddr") != 0 && strcmp(key, "totem.key") != 0;

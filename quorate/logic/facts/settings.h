@@ -18,15 +18,18 @@ void settings_add(struct settings_facts *settings, const char *key, const char *
 void settings_read_file(const void *text, size_t size, struct settings_facts *settings);
 
 /*
- * Reads up to the end of the next node section: its ID (0: none), addresses and name, which defaults to the
- * first address. False: there is no more node.
+ * Reads the next node section into `node`. The ID is 0 if it is not set, and the name defaults to the first
+ * address. Returns false if there are no more nodes.
  */
 bool settings_read_node(struct conf_reader *reader, struct node_facts *node);
 
-/* Returns the key after `key`, or with NULL the first; NULL at the end. */
+/* Returns the key after `key`, or NULL at the end. Pass NULL to get the first key. */
 const char *settings_next(const struct settings_facts *settings, const char *key);
 
-/* Returns a key's value, or "" if it is not set. As for corosync, the last value counts. */
+/*
+ * Returns a key's value, or "" if it is not set. If the key is set twice, the last value counts, as in
+ * corosync.
+ */
 const char *settings_get(const struct settings_facts *settings, const char *key);
 
 /* A key whose value in the file differs from corosync's. The strings are borrowed, and may be secrets. */
@@ -37,16 +40,22 @@ struct setting_difference {
 };
 
 /*
- * Lists the differences between `file` and the running corosync, whose settings must both be complete. Zero
- * `one` before the first call. False: there are no more.
+ * Finds the next difference between `file` and the running corosync. Both sets of settings must be complete.
+ * Zero `one` before the first call. Returns false if there are no more differences.
  */
 bool settings_next_difference(const struct facts *facts, const struct settings_facts *file,
                               struct setting_difference *one);
 
-/* Finds one difference, except in logging. False: there is none, or one side is not known. */
+/*
+ * Finds a difference outside the logging section. Returns false if there is none, or if either set of
+ * settings is incomplete.
+ */
 bool settings_differ(const struct facts *facts, struct setting_difference *difference);
 
-/* Returns the key of a running timeout of the device that was probably meant as seconds; NULL: none. */
+/*
+ * Returns the key of a device timeout that is below 1000 ms, and so was probably meant in seconds. Returns
+ * NULL if the running configuration has none.
+ */
 const char *settings_find_short_timeout(const struct facts *facts);
 
 #endif

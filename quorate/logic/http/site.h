@@ -25,7 +25,7 @@ enum site_content {
 struct site_row {
     unsigned status;  /* the HTTP status code */
     const char *type; /* "Content-Type" */
-    const char *text; /* the whole body; NULL: it comes from the page or a snapshot */
+    const char *text; /* the whole body, or NULL if it comes from the page or a snapshot */
 };
 extern const struct site_row site_rows[SITE_CONTENTS];
 

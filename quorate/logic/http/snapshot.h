@@ -18,7 +18,7 @@ enum snapshot_part { SNAPSHOT_JSON, SNAPSHOT_METRICS, SNAPSHOT_SUMMARY, SNAPSHOT
 #define SNAPSHOT_SIZE_MAX ((size_t)256 << 20) /* for all parts together */
 
 struct snapshot {
-    uint64_t version; /* the same as long as nothing but the time has changed */
+    uint64_t version; /* changes when anything other than the time changes */
     bool problem;     /* quorate doctor would end with status 2 */
     struct snapshot_text {
         const uint8_t *bytes; /* not terminated */
@@ -29,8 +29,9 @@ struct snapshot {
 void snapshot_write(const struct snapshot *snapshot, struct q_buf *out);
 
 /*
- * Decodes the snapshot at the start of `bytes`, whose texts point into them, and its length. Q_ERR_AGAIN: it
- * is not complete yet. Q_ERR_INVALID: it is malformed.
+ * Decodes the snapshot at the start of `bytes`, and sets *length to its encoded size. The snapshot's parts
+ * point into `bytes`. Returns Q_ERR_AGAIN if the snapshot is incomplete, and Q_ERR_INVALID if it is
+ * malformed.
  */
 enum q_err snapshot_read(const uint8_t *bytes, size_t size, struct snapshot *snapshot, size_t *length);
 

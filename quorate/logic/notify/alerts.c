@@ -10,17 +10,23 @@
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/words/events.h"
 
-/* How long a change must last before it is reported. A node that starts alone gets the vote sooner. */
+/*
+ * How long a change must last before it is reported. A node that starts alone gets the vote within this time,
+ * and so causes no alert.
+ */
 #define FOR_MS 8000
-/* A warning must last longer, because a node that shuts down or boots passes through several. */
+/* How long a warning must last. This is longer, because a normal shutdown or boot causes brief warnings. */
 #define WARNING_FOR_MS 120000
 #define GROUP_WAIT_MS 6000
-/* No message is sent this soon after the start, while machines that have booted find each other. */
+/* No message is sent for this long after the start, so that freshly booted machines can find each other. */
 #define STARTUP_MS 20000
 #define PLANNED_MS 600000
 /* A node that leaves within this time of a lost token counts as crashed. */
 #define TOKEN_MS 60000
-/* After this long without a change, a flapping alert may end, and brief spells no longer add up. */
+/*
+ * After this long without a change, a flapping alert may end, and its earlier brief occurrences no longer
+ * count.
+ */
 #define CALM_MS 600000
 /* After this long without a change, an alert's penalty is forgotten. */
 #define FORGET_MS 3600000
@@ -40,9 +46,10 @@ static const enum event_kind event_kinds[ALERTS_EVENTS] = {EVENT_QUORUM_LOST, EV
 /* ---- the list ---- */
 
 /*
- * Returns the name under which a check's findings are one alert. A failure passes through several states that
- * exclude each other: a cluster is split, loses the node that is fenced, and is split again when that boots.
- * Only a change of priority is news then, and the beginning and end of a whole cluster's shutdown.
+ * Returns the name of the alert that this check belongs to. Several checks share an alert if they describe
+ * stages of the same failure. For example, a cluster splits, then loses the node that is fenced, and splits
+ * again when that node boots. Within one alert, we report only a change of priority, and the beginning and
+ * end of a whole cluster's shutdown.
  */
 static const char *family_of(enum check_id check, const char *name)
 {
@@ -67,7 +74,7 @@ static int compare(const struct alert *alert, const char *family, const char *su
     return order != 0 ? order : strcmp(alert->subject, subject);
 }
 
-/* Finds or adds an alert. The pointer is valid until the next call. NULL: no memory. */
+/* Finds or adds an alert. The pointer is valid until the next call. Returns NULL if memory runs out. */
 static struct alert *get(struct alerts *alerts, const char *name, const char *subject)
 {
     enum check_id check = findings_check_id(name);
@@ -97,14 +104,17 @@ static enum priority told_of(const struct alerts *alerts, const char *name)
     return alerts->list[i].told;
 }
 
-/* Returns whether the latest message said that a cluster was shut down. One that has vanished is urgent. */
+/*
+ * Returns whether the latest message said that a cluster was shut down. The same check also reports vanished
+ * clusters, but those messages are urgent.
+ */
 static bool has_told_shutdown(const struct alert *alert)
 {
     return alert->check == CHECK_CLUSTERS_VANISHED && alert->told != PRIORITY_NONE &&
            alert->told != PRIORITY_URGENT;
 }
 
-/* The subject comes last, because it may be empty. */
+/* Each alert's line ends with its subject, because an empty field can be parsed only at the end. */
 void alerts_save(const struct alerts *alerts, struct q_buf *out)
 {
     text_append(out, "%" PRId64 " %" PRId64 " %d\n", alerts->event_told_ms[0], alerts->event_told_ms[1],
@@ -127,7 +137,7 @@ void alerts_init(struct alerts *alerts, const char *saved, uint64_t now_ms)
     int owes_follow_up = false;
 
     *alerts = (struct alerts){.started_ms = now_ms, .looked_ms = now_ms, .tokens_lost = UINT64_MAX};
-    if (saved == NULL) { /* what happened before the first start is no news */
+    if (saved == NULL) { /* first start: do not report earlier events */
         alerts->event_told_ms[0] = alerts->event_told_ms[1] = (int64_t)now_ms;
         return;
     }
@@ -183,8 +193,8 @@ static const struct event *untold_event(const struct alerts *alerts, const struc
 }
 
 /*
- * Returns whether an event is no news after the message about lost quorum. A reset is expected, through
- * fencing, only if that loss was not a clean shutdown.
+ * Returns whether an earlier message about lost quorum makes this event not worth reporting. A reset is
+ * expected after such a loss, because of fencing, unless the loss came from a clean shutdown.
  */
 static bool is_expected(const struct alerts *alerts, int kind)
 {
@@ -192,7 +202,10 @@ static bool is_expected(const struct alerts *alerts, int kind)
            (kind == QUORUM_LOST ? PRIORITY_LOW : PRIORITY_HIGH);
 }
 
-/* Makes up findings for a reset and a brief loss of quorum. These are over, but have stopped services. */
+/*
+ * Creates findings for a reset and for a brief loss of quorum. Although these events are over, they are worth
+ * a message, because they have stopped services.
+ */
 static void attach_events(struct alerts *alerts, const struct facts *facts)
 {
     for (int kind = 0; kind < ALERTS_EVENTS; kind++) {
@@ -233,7 +246,10 @@ static enum priority rate_finding(const struct alerts *alerts, struct alert *ale
     alert->is_shut_down = is_shut_down;
     if (alert->seen == PRIORITY_NONE) {
         alert->began_ms = now_ms;
-        /* A node can crash after its device was stopped. Then the ring loses its token. */
+        /*
+         * A node that crashes after its device was stopped looks as if it was shut down. But only a crash
+         * makes the ring lose its token, so check for that.
+         */
         alert->is_crash = f->subject.kind == SUBJECT_NODE && now_ms - alerts->token_lost_ms < TOKEN_MS;
     }
     if (f->is_quiet)
@@ -314,7 +330,7 @@ static int64_t left_ms(const struct alert *alert, uint64_t now_ms)
         return INT64_MAX;
     if (alert->seen <= alert->told)
         return (alert_is_flapping(alert) ? CALM_MS : FOR_MS) - lasted_ms;
-    /* Time that was added up over separate spells counts half. */
+    /* If the finding came and went, count half of its total duration. */
     lasted_ms = MAX(lasted_ms, (int64_t)alert->pending_ms / 2);
     return (alert->seen == PRIORITY_DEFAULT ? WARNING_FOR_MS : FOR_MS) - lasted_ms;
 }
@@ -329,7 +345,8 @@ static enum priority priority_of_change(const struct alert *alert)
 
 /*
  * Returns whether `alert` should title the message rather than `other`. At equal priority, bad news comes
- * first, then the end of an alert, and then the doctor's order.
+ * first, followed by alerts that have ended. After those come past events, and then the findings in the
+ * doctor's order.
  */
 static bool leads(const struct alert *alert, const struct alert *other)
 {
@@ -391,8 +408,8 @@ static void set_title(struct alert *alert)
 }
 
 /*
- * Marks the due changes as reported. Changes like the leader's are included a little early, because clusters
- * that one failure has cut off time out one by one.
+ * Marks the due changes as reported. Changes of the same kind as `leader` are included slightly before they
+ * are due. When one failure cuts off several clusters, they time out one by one, but should share a message.
  */
 static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
 {
@@ -420,7 +437,10 @@ static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
 
 /* ---- the follow-up ---- */
 
-/* Notes whether the message that is being sent leaves the reader wondering about the services. */
+/*
+ * Records whether this message needs a follow-up, because it is serious and cannot yet say where the services
+ * run.
+ */
 static void note_open_question(struct alerts *alerts, const struct alert *leader, const struct facts *facts)
 {
     if (alert_is_about_cluster(leader))

@@ -8,18 +8,19 @@
  * time share a message ("group_wait"). Checks that describe the stages of one failure share an alert.
  *
  * Good news waits until the services work, or a message has said that they do not. A serious message that was
- * sent while the services were on the move is followed by one that says where they run.
+ * sent while the services were moving is followed by a message that says where they run.
  *
  * A problem that comes and goes must neither be missed nor flood the phone: ntfy.sh, for one, rejects all
- * messages beyond a daily limit. So brief spells of it add up. And an alert that has come back twice
- * ends only after a long calm ("keep_firing_for").
+ * messages beyond a daily limit. The durations of brief occurrences are therefore added up. An alert that has
+ * come back twice ends only after a long quiet period ("keep_firing_for").
  */
 #ifndef QUORATE_QUORATE_ALERTS_H
 #define QUORATE_QUORATE_ALERTS_H
 
 #include "quorate/logic/doctor/findings.h"
 
-#define ALERTS_EVENTS 2 /* the kinds of events that are reported even if they are over */
+/* The number of event kinds that are reported after the fact: a loss of quorum, and a reset. */
+#define ALERTS_EVENTS 2
 
 enum priority {
     PRIORITY_NONE,
@@ -45,16 +46,17 @@ struct alert {
     uint64_t pending_ms; /* for how long `seen` has been above `told`, in total */
     /* Grows whenever the alert improves or ends, to detect flapping. */
     unsigned penalty;
-    bool is_recovering; /* its latest message was an improvement; further ones add no penalty */
-    bool is_crash;      /* treat it as a crash, although the finding says "planned" */
-    bool is_event;      /* the alert reports a past event, so its end needs no message */
+    /* The latest message reported an improvement, so further improvements add no penalty. */
+    bool is_recovering;
+    bool is_crash; /* treat it as a crash, although the finding says "planned" */
+    bool is_event; /* the alert reports a past event, so its end needs no message */
     /* The latest finding said that a whole cluster was shut down. */
     bool is_shut_down;
 
     /* The remaining fields describe only the latest alerts_step(). */
     const struct finding *finding; /* NULL if the finding is gone */
     bool is_removed;               /* the finding was removed or silenced, rather than fixed */
-    enum priority news;            /* the priority of the change, if it belongs in this message */
+    enum priority news;            /* the priority of the change, if the new message reports it */
 };
 
 struct alerts {
@@ -63,14 +65,18 @@ struct alerts {
     /* For each kind of event: the time of the latest event that needs no further message. */
     int64_t event_told_ms[ALERTS_EVENTS];
     struct finding events[ALERTS_EVENTS];
-    /* A serious message could not say where the services run, and no later message has. */
+    /*
+     * A serious message was sent before it was known where the services run, so a follow-up is still needed.
+     */
     bool owes_follow_up;
     /* The alert that gives that follow-up its title. It is not in the list. */
     struct alert follow_up;
     uint64_t started_ms, looked_ms;
-    uint64_t due_ms;                     /* since when a message waits for more changes; 0: none does */
-    uint64_t tokens_lost, token_lost_ms; /* corosync's count, and when it last rose */
-    bool is_changing;                    /* a message may be due soon, so step again within a second */
+    /* When a message became due and began to wait for further changes, or 0 if no message is waiting. */
+    uint64_t due_ms;
+    /* Corosync's count of lost tokens, and the time when that count last rose. */
+    uint64_t tokens_lost, token_lost_ms;
+    bool is_changing; /* a message may be due soon, so step again within a second */
 };
 
 /*
@@ -80,12 +86,13 @@ struct alerts {
 void alerts_init(struct alerts *alerts, const char *saved, uint64_t now_ms);
 void alerts_fini(struct alerts *alerts);
 
-/* Appends what has been told, as lines of text. */
+/* Appends the alerts that have been reported, as lines of text for alerts_init(). */
 void alerts_save(const struct alerts *alerts, struct q_buf *out);
 
 /*
- * Updates the alerts after a look at the host. If a message is due, it returns the alert for its title, and
- * the alerts with `news` count as told. Otherwise NULL. Without memory, a new alert waits for a later look.
+ * Updates the alerts with the results of a poll. Returns NULL if no message is due. Otherwise returns the
+ * alert that gives the message its title, and all alerts with `news` set count as reported. If memory runs
+ * out, a new alert is delayed until a later call.
  */
 const struct alert *alerts_step(struct alerts *alerts, const struct facts *facts,
                                 const struct findings *findings, uint64_t now_ms);

@@ -10,11 +10,14 @@
 #define HOUR_MS (60 * MINUTE_MS)
 #define EARLY_ATTEMPTS 4
 
-/* A target is reported after this many failed rounds. In both cases their pauses add up to 7 s at most. */
+/*
+ * A target counts as failing after this many failed rounds, depending on whether anything was sent. Either
+ * way, the pauses between those rounds add up to at most 7 s.
+ */
 #define FAILING_IF_UNSENT 4
 #define FAILING_IF_SENT 2
 
-/* Returns the pause after a number of failed rounds, if the last of them could send nothing. */
+/* Returns the pause after a round in which nothing could be sent. It grows with the number of failures. */
 static uint64_t unsent_pause_ms(unsigned failures)
 {
     static const uint64_t pauses_ms[] = {1000, 2000, 4000, 8000, 16000, 32000, MINUTE_MS};
@@ -34,7 +37,10 @@ static uint64_t retry_ms(const struct backlog_message *message)
     return message->last_ms + HOUR_MS;
 }
 
-/* Returns from when a message may take part in a round. Its early attempts may come ahead of their time. */
+/*
+ * Returns the earliest time at which a message may be tried in a round. For its first EARLY_ATTEMPTS
+ * attempts, there is no such limit.
+ */
 static uint64_t allowed_ms(const struct backlog_message *message)
 {
     return message->attempts < EARLY_ATTEMPTS ? 0 : retry_ms(message);
@@ -51,7 +57,10 @@ static void remove_message(struct backlog *backlog, size_t index, struct backlog
     ARRAY_REMOVE(backlog->messages, backlog->count, index);
 }
 
-/* Plans an attempt for the first message from `index` on that is allowed one, or else for the newest. */
+/*
+ * Schedules the next attempt. It picks the first message from `index` on that may be tried at `due_ms`, or
+ * else the newest message.
+ */
 static void plan(struct backlog *backlog, size_t index, uint64_t due_ms)
 {
     while (index + 1 < backlog->count && allowed_ms(&backlog->messages[index]) > due_ms)
@@ -90,9 +99,9 @@ static void count_failure(struct backlog *backlog)
 }
 
 /*
- * Ends a round in which the newest message has arrived. The target works, so an older message that it has
- * just refused is given up. So is one that has failed and is overtaken for the second time. The others get
- * another round.
+ * Ends a round in which the newest message has arrived. The target evidently works, so we drop any older
+ * message that it has just refused. If the newest message had arrived before, we also drop older messages
+ * that have just failed. The remaining messages get another round.
  */
 static void end_good_round(struct backlog *backlog, bool had_arrived, uint64_t now_ms,
                            struct backlog_removals *removed)
@@ -145,7 +154,7 @@ void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_m
         count_failure(backlog);
         plan_round(backlog, retry_ms(message));
     } else if (result == ATTEMPT_FAILED) {
-        /* The newest message must not wait for the timeout of each older one. */
+        /* Skip to the newest message, so that it does not wait for each older message to time out. */
         plan(backlog, backlog->count - 1, now_ms);
     } else {
         plan(backlog, following, now_ms);

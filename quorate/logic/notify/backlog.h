@@ -9,7 +9,8 @@
  *
  * Only the newest message is known to be true, so it must arrive last. Messages are therefore tried in
  * rounds, from the oldest to the newest. A round begins when the newest is due, and skips the older messages
- * that have used up their attempts for now. If the newest has overtaken one, it is sent again after that one.
+ * that have used up their attempts for now. If an older message is retried after the newest has arrived, the
+ * newest is sent again afterwards.
  *
  * Times are milliseconds of the monotonic clock.
  */
@@ -25,7 +26,9 @@ enum attempt {
     ATTEMPT_ARRIVED,
     /* Nothing has been sent. */
     ATTEMPT_UNSENT,
-    /* The target has refused, perhaps only this message, which may have been delivered all the same. */
+    /*
+     * The target has refused the message, but may accept others. The message may have been delivered anyway.
+     */
     ATTEMPT_REFUSED,
     /* The target has failed or timed out, and the message may have been delivered. */
     ATTEMPT_FAILED
@@ -36,7 +39,9 @@ struct backlog_message {
     uint64_t number;
     struct notice notice;
     bool has_arrived;
-    /* This many attempts may have delivered the message. The first and the last ended at these times. */
+    /*
+     * The number of attempts that may have delivered the message, and when the first and last of them ended.
+     */
     unsigned attempts;
     uint64_t first_ms, last_ms;
     /* After this time, the message is given up at its next failure, unless it is the newest. */
@@ -59,17 +64,20 @@ struct backlog_removals {
 
 /* A zeroed backlog is empty. */
 struct backlog {
-    /* Unless `count` is 0, the caller tries messages[next] at `due_ms`. The oldest message comes first. */
+    /* The messages, oldest first. Unless `count` is 0, the caller should try messages[next] at `due_ms`. */
     struct backlog_message messages[BACKLOG_MAX];
     size_t count, next;
     uint64_t due_ms;
-    /* This many rounds have failed since a message last arrived. */
+    /* The number of rounds that have failed since a message last arrived. */
     unsigned failures;
     /* The administrator should be told that the target does not work. */
     bool is_failing;
 };
 
-/* Adds a message that was written `age_ms` ago, and begins a round. A full backlog gives up its oldest. */
+/*
+ * Adds a message that was written `age_ms` ago, and begins a round. If the backlog is full, the oldest
+ * message is dropped.
+ */
 void backlog_add(struct backlog *backlog, uint64_t number, const struct notice *notice, uint64_t age_ms,
                  uint64_t now_ms, struct backlog_removals *removed);
 

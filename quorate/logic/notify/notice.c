@@ -103,7 +103,7 @@ struct words notice_title(const struct alert *alert, const char *host)
     title = name_host(title.text, host);
     if (strlen(title.text) > TITLE_MAX) {
         strcpy(title.text + TITLE_MAX - strlen("..."), "...");
-        printable_disarm(title.text, TITLE_MAX, false); /* the cut may be within a character */
+        printable_disarm(title.text, TITLE_MAX, false); /* truncation may have split a character */
     }
     return title;
 }
@@ -132,7 +132,8 @@ static void say_instances(const struct facts *facts, enum instance_state state, 
 }
 
 /*
- * Says where the services run once that is settled. A start is named only if a follow-up will tell its end.
+ * Says where the services run, if they have settled. Services that are still starting are mentioned only if a
+ * follow-up message will report the result.
  */
 static void locate_with_quorum(const struct facts *facts, bool will_follow_up, struct words *line)
 {
@@ -170,7 +171,7 @@ static struct words locate_services(const struct facts *facts, bool will_follow_
     return line;
 }
 
-/* Says who has the vote. An arbiter knows nothing about services. */
+/* Says which nodes or clusters have the vote. An arbiter reports this because it cannot see the services. */
 static struct words locate_vote(const struct arbiter_facts *arbiter, const struct alert *leader)
 {
     const struct cluster_facts *cluster =
@@ -251,7 +252,7 @@ static void fit_action(struct draft *draft, const struct finding *f)
         (void)fit(draft, &draft->action, doctor.text);
 }
 
-/* Appends the text without its first clause, if that is the title and the rest can stand alone. */
+/* Appends the text. Leaves out its first clause if that repeats the title and the rest makes sense alone. */
 static void add_beyond_title(struct words *rest, const char *text, const char *title)
 {
     static const char *const joints[][2] = {{". ", ""},
@@ -298,7 +299,10 @@ static bool is_listed(const struct alert *alert, enum priority priority, bool as
            !alert->is_event;
 }
 
-/* Adds a line with the titles of other alerts, the worst first. Those without room are counted. */
+/*
+ * Adds a line with the titles of other alerts, the worst first. Alerts that do not fit are summed up as "And
+ * 3 more."
+ */
 static void fit_others(struct draft *draft, const struct alerts *alerts, const struct alert *leader,
                        bool as_news)
 {
@@ -370,7 +374,10 @@ static void write_body(const struct alerts *alerts, const struct alert *leader, 
     if (!is_arbiter && leader->finding == NULL && notice->worst == PRIORITY_NONE)
         (void)fit(&draft, &draft.cause, "No problems remain.");
     words_continue(draft.cause.text, sizeof(draft.cause.text), draft.action.text);
-    /* The body begins with what happened. For a cluster of the arbiter, that is who has the vote. */
+    /*
+     * Begin the body with what happened. For an alert about one of the arbiter's clusters, begin with who has
+     * the vote.
+     */
     if (needs_action && !alert_is_about_cluster(leader)) {
         add_line(notice, draft.cause.text);
         add_line(notice, draft.place.text);
@@ -379,7 +386,7 @@ static void write_body(const struct alerts *alerts, const struct alert *leader, 
         add_line(notice, draft.cause.text);
     }
     add_line(notice, draft.others.text + strspn(draft.others.text, "\n"));
-    /* Some services refuse a message without a body. */
+    /* Never leave the body empty, because some notification services refuse such a message. */
     if (notice->body[0] == '\0')
         SAY(notice->body, "%s has quorum.", facts->host);
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The message about alerts that have changed. Pure. A lock screen shows only its title and a line or two. So
- * the title says what happened, and the first line has the cause and one action. The next line says where the
- * services run, if that is settled, and the rest names other alerts. Details give way if there is no room.
+ * Writes the message about alerts that have changed. Pure. A lock screen shows only its title and a line or
+ * two. So the title says what happened, and the first line has the cause and one action. The next line says
+ * where the services run, if that is settled, and the rest names other alerts. Details are left out if there
+ * is no room.
  */
 #ifndef QUORATE_QUORATE_NOTICE_H
 #define QUORATE_QUORATE_NOTICE_H
@@ -15,7 +16,7 @@
 
 extern const char *const notice_priority_names[]; /* for programs, and as in ntfy: "urgent" */
 
-/* Hooks get events in this form too. */
+/* A message. Events are passed to hooks in the same struct. */
 struct notice {
     int64_t time_ms; /* since 1970 */
     enum priority priority;

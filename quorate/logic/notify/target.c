@@ -16,8 +16,9 @@ static bool skip(const char **text, const char *start)
 }
 
 /*
- * Adds an IP address, or the last two labels of a name: some services put the secret in a subdomain. The port
- * is left out too, because it would be part of a password if that had an unescaped slash.
+ * Appends the host to the target's label. It shows only the last two parts of a name, because some services
+ * put the secret in a subdomain. It omits the port, because a password with an unescaped slash would be
+ * mistaken for one.
  */
 static void label_host(const char *host, struct target *target)
 {
@@ -35,7 +36,8 @@ static void label_host(const char *host, struct target *target)
 }
 
 /*
- * Recognises a webhook's service by the URL's path, because Gotify runs on any host, and Discord has several.
+ * Recognises a webhook's service by the URL's path. The host name would not do: Gotify can run on any host,
+ * and Discord uses several.
  */
 static enum target_kind kind_of_webhook(const char *path)
 {
@@ -82,7 +84,10 @@ bool target_parse(const char *url, struct target *target)
     return url[0] != '\0' && url[0] != '-' && url[strcspn(url, "/?")] == '\0';
 }
 
-/* A short part, such as "token", may be an ordinary word too. It is hidden only where it is in a URL. */
+/*
+ * Short parts of the URL, such as "token", may also be ordinary words. They are therefore hidden only after
+ * one of the characters "/=:".
+ */
 void target_redact(const struct target *target, char *answer)
 {
     char url[TARGET_URL_SIZE] = "", *rest = url;

@@ -15,10 +15,12 @@ struct target {
     char label[384];               /* may be shown and logged: "ntfy at ntfy.sh" */
 };
 
-/* Parses a target's URL. Returns false if it is none of those in quorate(8). */
+/* Parses a target's URL. Returns false unless it has one of the forms that quorate(8) lists. */
 bool target_parse(const char *url, struct target *target);
 
-/* Overwrites with asterisks what could be a secret of the URL, which a server's answer may quote. */
+/*
+ * Replaces with asterisks any part of the target's URL that the server's answer quotes, as it may be secret.
+ */
 void target_redact(const struct target *target, char *answer);
 
 #endif

@@ -7,7 +7,10 @@
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/words.h"
 
-/* In a larger cluster, a row for each node that could be cut off is only noise. */
+/*
+ * With more members than this, we do not list the failures in which a single node is cut off. They would only
+ * be noise.
+ */
 #define CUT_OFF_MEMBERS_MAX 16
 
 const char *const outcome_names[] = {"continues", "stops_later", "stops", "split_brain", "unknown"};
@@ -112,10 +115,7 @@ void outlook_find(const struct facts *facts, struct failure failure, struct outl
     }
 }
 
-/*
- * Returns whether the members that the failure leaves running are all in `quorate`, and there is at least
- * one.
- */
+/* Returns whether some member survives the failure, and all surviving members are set in `quorate`. */
 static bool spares_all(const struct core_facts *core, struct failure failure, const bool *quorate)
 {
     uint32_t spared = 0;
@@ -278,7 +278,10 @@ static bool members_lose(const struct core_facts *core, const struct outlook *ou
 
 #define STOPS "the cluster loses quorum and %s."
 
-/* No policy keeps the services running when the last node itself goes down. */
+/*
+ * Returns what happens to the services when quorum is lost, as a clause. If the last node goes down, they
+ * stop regardless of the no-quorum policy.
+ */
 static const char *fate_of_services(const struct facts *facts, enum failure_kind kind)
 {
     if ((kind == FAILURE_NODE || kind == FAILURE_SHUTDOWN) &&
@@ -330,7 +333,10 @@ void outlook_sentence(const struct facts *facts, const struct outlook *outlook, 
     add_doubt(outlook, text, size);
 }
 
-/* Search backwards, to prefer a partition: those come last in the list, and surprise people more. */
+/*
+ * Searches the list backwards, so that a partition is found first. Partitions surprise people more than other
+ * failures do.
+ */
 bool outlook_weakness(const struct facts *facts, char *text, size_t size)
 {
     struct failure failures[OUTLOOK_FAILURES_MAX];
@@ -369,7 +375,7 @@ struct summary {
     bool is_fatal[FACTS_NODES_MAX]; /* the node's failure stops the cluster */
     bool nodes_are_harmless, arbiter_is_harmless;
     char rest[OUTLOOK_TEXT_SIZE]; /* what the first sentence does not cover */
-    unsigned said, left_out;      /* sentences in `rest` */
+    unsigned said, left_out;      /* how many sentences are in `rest`, and how many were omitted */
     unsigned doubts_said;
 };
 
@@ -392,7 +398,9 @@ static void summarize(const struct facts *facts, struct failure failure, const c
         summary->is_fatal[failure.node - core->nodes] = true;
         return;
     }
-    /* A node that is cut off is worth a sentence only if that differs from its failure. */
+    /*
+     * Skip a node that is cut off if its crash would stop the cluster too, because that is already reported.
+     */
     if (failure.kind == FAILURE_PARTITION && failure.node != NULL && outlook.outcome == OUTCOME_STOPS &&
         summary->is_fatal[failure.node - core->nodes])
         return;

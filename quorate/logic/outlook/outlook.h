@@ -27,14 +27,15 @@ struct outlook {
     bool surely[FACTS_NODES_MAX];   /* the nodes that are sure to be quorate, by index in core.nodes */
     bool possibly[FACTS_NODES_MAX]; /* the nodes that are quorate under some assumption */
     /*
-     * The assumption on which the outcome depends or, if that is certain, on which the quorate nodes depend.
+     * The assumption that decides the outcome. If the outcome is certain, this is the assumption that decides
+     * which nodes are quorate, if any.
      */
     enum assumption doubt;
 };
 
 /*
- * Lists each member, the arbiter, each member cut off, and a split into halves. Returns how many: none unless
- * this node is quorate.
+ * Lists the failures to consider: a member fails, the arbiter fails, a member is cut off, or the cluster
+ * splits into halves. Returns their number, which is 0 unless this node is quorate.
  */
 size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLOOK_FAILURES_MAX]);
 
@@ -42,15 +43,18 @@ size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLO
 void outlook_find(const struct facts *facts, struct failure failure, struct outlook *outlook);
 
 /*
- * Writes a prediction: "If n1 fails, n2 keeps quorum." With a doubt, further sentences say what is not known
- * and what to run.
+ * Writes a prediction: "If n1 fails, n2 keeps quorum." If the outlook is uncertain, further sentences say
+ * what is not known and what to run.
  */
 void outlook_sentence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size);
 
 /* Returns the command that would resolve the doubt; "" if there is no doubt, or no such command. */
 const char *outlook_command(const struct outlook *outlook);
 
-/* Describes a failure that is known to cause split brain or to stop the cluster. False if none is. */
+/*
+ * Describes a failure that is known to cause split brain or to stop the cluster. Returns false if there is no
+ * such failure.
+ */
 bool outlook_weakness(const struct facts *facts, char *text, size_t size);
 
 /*
@@ -70,7 +74,10 @@ void outlook_summary(const struct facts *facts, const char *separator, char *tex
  */
 bool outlook_is_fragile(const struct facts *facts);
 
-/* Returns in how many seconds this node loses quorum if nothing changes. 0: it has none, or keeps it. */
+/*
+ * Returns in how many seconds this node will lose quorum if nothing changes. Returns 0 if it will keep
+ * quorum, or has no quorum now.
+ */
 uint32_t outlook_countdown_s(const struct facts *facts);
 
 /* The values are the exit statuses of `quorate can-stop`. */
@@ -84,7 +91,10 @@ struct stop_advice {
     const char *command; /* the command that would resolve a doubt, or "" */
 };
 
-/* Returns whether all other members keep quorum if `node` is shut down cleanly. NULL means the arbiter. */
+/*
+ * Decides whether all other members keep quorum if `node` is shut down cleanly. If `node` is NULL, the
+ * arbiter is shut down.
+ */
 void outlook_can_stop(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice);
 
 #endif

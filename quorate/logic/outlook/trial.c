@@ -15,7 +15,7 @@
 /* Where a node is after the failure. */
 enum side { SIDE_REST, SIDE_CUT_OFF, SIDE_MISSING, SIDE_COUNT, SIDE_DOWN = SIDE_COUNT };
 
-/* One failure under one set of assumptions. The arrays go by the index in core.nodes. */
+/* One failure under one set of assumptions. The arrays are indexed like core.nodes. */
 struct trial {
     const struct facts *facts;
     struct failure failure;
@@ -60,7 +60,8 @@ static bool is_own(const struct facts *facts, const struct node_facts *node)
 }
 
 /*
- * Returns whether it is known if the arbiter is ours or upstream's. Only our connected device reports that.
+ * Returns whether we know which arbiter this is, ours or upstream's. Only our device reports that, and only
+ * while it is connected.
  */
 static bool arbiter_is_known(const struct facts *facts)
 {
@@ -78,8 +79,8 @@ static bool arbiter_withholds(const struct facts *facts)
 }
 
 /*
- * With these settings an upstream device keeps its vote when it loses the arbiter, until the ring changes
- * (docs/spec/qdevice-daemon.md section 12). Its vote then does not prove that it is connected.
+ * Returns whether, with these settings, an upstream device that loses the arbiter keeps its vote until the
+ * ring changes (docs/spec/qdevice-daemon.md section 12). If so, its vote does not prove that it is connected.
  */
 static bool upstream_keeps_vote(const struct facts *facts, const struct device_rules *rules)
 {
@@ -93,9 +94,11 @@ static bool votes_without_arbiter(const struct device_facts *device)
 }
 
 /*
- * A node that was removed from the node list may have been switched on again. Our arbiter tells our device
- * when such a node connects. Otherwise the only sign is that corosync remembers the node. Its effect can be
- * worked out if it is the only one, and no heuristics count.
+ * Returns whether we can predict the effect of nodes that were removed from the node list, but may still be
+ * running.
+ *
+ * Our arbiter tells our device when such a node connects. We can then handle one such node, unless heuristics
+ * are in use. With an upstream arbiter or device, we can be sure only if corosync remembers no removed node.
  */
 static bool removed_nodes_are_known(const struct facts *facts, const struct device_rules *rules)
 {
@@ -154,7 +157,10 @@ unsigned trial_open_questions(const struct facts *facts, struct failure failure)
     for (uint32_t i = 0; i < core->node_count; i++) {
         const struct node_facts *node = &core->nodes[i];
 
-        /* Without an arbiter or two_node, a minority cannot gain from a failure among the majority. */
+        /*
+         * Missing nodes matter only with an arbiter or two_node. Otherwise they are a minority, and no
+         * failure among the members can give them quorum.
+         */
         if (node->is_configured && !node->is_member && (has_device || core->two_node) &&
             !votes_without_arbiter(&facts->device))
             open |= ASSUME_MISSING_RUN;
@@ -189,7 +195,10 @@ static enum side side_of(const struct trial *trial, const struct node_facts *nod
 {
     if (!node->is_member)
         return node->is_configured && assumes(trial, ASSUME_MISSING_RUN) ? SIDE_MISSING : SIDE_DOWN;
-    /* Corosync exits if it cannot store the ID of the new ring. */
+    /*
+     * A node with a read-only disk goes down too, because corosync exits if it cannot store the new ring's
+     * ID.
+     */
     if (trial->failure.kind != FAILURE_ARBITER &&
         fields_has_id(trial->facts->device.presence, "read_only", node->id))
         return SIDE_DOWN;
@@ -201,8 +210,8 @@ static enum side side_of(const struct trial *trial, const struct node_facts *nod
 /* ---- the arbiter ---- */
 
 /*
- * Whether the arbiter hears the node's device. The arbiter votes for a whole partition, so a member that
- * lacks the vote while another one has it is not connected.
+ * Returns whether the node's device is connected to the arbiter. The arbiter votes for a whole partition, so
+ * a member that lacks the vote while another one has it is not connected.
  */
 static bool reports(const struct trial *trial, const struct node_facts *node)
 {
@@ -261,8 +270,9 @@ static bool is_upstream_arbiter(const struct trial *trial)
 }
 
 /*
- * With 2nodelms an upstream arbiter decides once, when the survivor asks. If it has not noticed the crash by
- * then, the dead node counts as a rival, and the decision is never revised (docs/spec/defects.md U12).
+ * Returns the side on which the arbiter believes the node to be. With 2nodelms an upstream arbiter decides
+ * once, when the survivor asks. If it has not noticed the crash by then, the dead node counts as a rival, and
+ * the decision is never revised (docs/spec/defects.md U12).
  */
 static enum side side_for_arbiter(const struct trial *trial, uint32_t index)
 {
@@ -296,7 +306,10 @@ static void add_side(const struct trial *trial, enum side side, struct arbiter_i
     input->view.partition_count++;
 }
 
-/* The arbiter counts every node that is in the node list of any device. */
+/*
+ * Adds a removed node as a partition of its own. It counts as configured, because the arbiter counts every
+ * node that is in any device's node list.
+ */
 static void add_removed_node(uint32_t id, bool is_stale, struct arbiter_input *input)
 {
     size_t n = input->view.partition_count++;
@@ -347,8 +360,9 @@ static bool any_partition(const struct view *view, const struct view_partition *
 }
 
 /*
- * With the lms algorithms and a tie-breaker that is a node ID, an upstream arbiter decides a tie in favour of
- * only that very node, and not of its partition (docs/spec/defects.md U9, U23).
+ * Returns whether an upstream arbiter denies this node the vote although its partition wins. That happens in
+ * a tie, with the lms algorithms and a node ID as tie-breaker: only the named node gets the vote
+ * (docs/spec/defects.md U9, U23).
  */
 static bool upstream_passes_over(const struct view *view, uint32_t id)
 {
@@ -407,8 +421,8 @@ static void ask_arbiter(struct trial *trial)
 /* ---- the devices ---- */
 
 /*
- * Returns the node of a pair that casts the vote whatever an arbiter says (docs/howto/waiting.md). The other
- * one then casts none. NULL: the arbiter decides.
+ * Returns the node of a two-node cluster that casts the vote regardless of the arbiter
+ * (docs/howto/waiting.md). The other node then casts no vote. Returns NULL if the arbiter decides.
  */
 static const struct node_facts *sole_voter(const struct trial *trial)
 {
@@ -417,7 +431,7 @@ static const struct node_facts *sole_voter(const struct trial *trial)
                             *peer = facts_peer(&facts->core);
     bool is_always = facts_conf_without_arbiter_s(&facts->core.running) == WIRE_FOREVER_S;
 
-    /* A node that is shut down hands over first, even if there has been no election yet. */
+    /* A node that shuts down first hands the vote to its peer, even if there has been no election yet. */
     if (trial->failure.kind == FAILURE_SHUTDOWN && is_always && facts->device.is_ours &&
         !facts->device.election_is_blocked && peer != NULL && peer->has_device)
         return trial->failure.node == own ? peer : own;
@@ -468,7 +482,7 @@ static void cast_votes(struct trial *trial)
 
 /* ---- votequorum ---- */
 
-/* What the votequorum of a node on one side sees. */
+/* The input for votequorum's rules, as the nodes on one side see it. */
 struct core_input {
     struct votequorum_view view;
     struct votequorum_options options;
@@ -502,7 +516,10 @@ static void add_voter(const struct trial *trial, uint32_t index, struct core_inp
     const struct node_facts *node = &core->nodes[index];
     uint32_t flags = (trial->has_vote[index] ? VOTEQUORUM_FLAG_DEVICE_CAST_VOTE : 0U) |
                      (node->master_wins ? VOTEQUORUM_FLAG_DEVICE_MASTER_WINS : 0U);
-    /* Upstream's auto_tie_breaker rounds half of an odd number down. The quorum stays as it is. */
+    /*
+     * Upstream's auto_tie_breaker rounds down when it halves an odd number of votes. Imitate that by
+     * expecting one vote less, without changing the quorum.
+     */
     uint32_t expected_votes = core->expected_votes - (assumes(trial, ASSUME_UPSTREAM_CORE) ? 1 : 0);
 
     ids_add(&input->members, node->id);
@@ -512,8 +529,9 @@ static void add_voter(const struct trial *trial, uint32_t index, struct core_inp
 }
 
 /*
- * A quorate node does not wait for all. last_man_standing lowers the quorum only some time after a failure
- * that the cluster has survived, so it shows in core.quorum, and changes nothing about the next failure.
+ * Builds votequorum's view of one side. Two things need no simulation. The wait of wait_for_all is over,
+ * since this node is quorate. And last_man_standing lowers the quorum only some time after a failure, so
+ * core.quorum already includes its effect.
  */
 static void build_core_input(const struct trial *trial, enum side side, struct core_input *input)
 {
@@ -548,7 +566,10 @@ static void build_core_input(const struct trial *trial, enum side side, struct c
     input->view.highest_node_id = node_set_highest(&input->before.set);
 }
 
-/* Corosync does not show another node's quorum. 0 makes the rules count it from the expected votes. */
+/*
+ * Estimates another node's quorum, which corosync does not show. A result of 0 makes votequorum's rules
+ * compute it from the expected votes.
+ */
 static uint32_t quorum_of_peer(const struct trial *trial, const struct core_input *input)
 {
     const struct core_facts *core = &trial->facts->core;
@@ -564,7 +585,10 @@ static bool is_quorate(const struct trial *trial, struct core_input *input, size
     const struct node_facts *node = &core->nodes[input->index[voter]];
     bool downscales = trial->failure.kind == FAILURE_SHUTDOWN && core->allow_downscale;
 
-    /* Corosync does not accept a device together with two_node, so the nodes can differ in that. */
+    /*
+     * Decide two_node for each node separately. A node with a registered device cannot have it, because
+     * corosync rejects that combination.
+     */
     if (is_own(trial->facts, node))
         input->options.two_node = core->two_node;
     else
@@ -584,7 +608,10 @@ static void count_side(const struct trial *trial, enum side side, struct trial_r
 
     build_core_input(trial, side, &input);
     for (size_t i = 0; i < input.view.voter_count; i++) {
-        /* Usually, nodes without a device all come to one result. That saves much time in a large cluster. */
+        /*
+         * Without a device or allow_downscale, all nodes on a side get the same result, so compute it only
+         * once. That saves much time in a large cluster.
+         */
         if (i == 0 || core->device_votes > 0 || core->allow_downscale)
             quorate = is_quorate(trial, &input, i);
         result->quorate[input.index[i]] = quorate;

@@ -20,11 +20,14 @@ enum failure_kind {
 
 struct failure {
     enum failure_kind kind;
-    /* The member that fails or is cut off. For a partition, NULL means the half with the higher IDs. */
+    /*
+     * The member that fails or is cut off. If it is NULL for a partition, the half of the members with the
+     * higher IDs is cut off.
+     */
     const struct node_facts *node;
 };
 
-/* What this host cannot always know. A set of these is an `unsigned`. */
+/* Assumptions about things that this host cannot always know. They are combined as bits in an `unsigned`. */
 enum assumption {
     ASSUME_NOTHING = 0,
     ASSUME_REMOVED_INTERFERE = 1 << 0, /* removed nodes are connected, and cost the others the vote */
@@ -40,21 +43,18 @@ enum assumption {
     ASSUME_UPSTREAM_DEVICES = 1 << 10, /* the other nodes run upstream's device */
     ASSUME_UPSTREAM_CORE = 1 << 11,
     ASSUME_LATE_NOTICE = 1 << 12,    /* the arbiter notices a crash later than the other nodes do */
-    ASSUME_DEVICE_HANGS = 1 << 13,   /* this node's device, which does not answer, is not merely slow */
+    ASSUME_DEVICE_HANGS = 1 << 13,   /* this node's silent device is hung, and not merely slow */
     ASSUME_NOT_DOWNSCALED = 1 << 14, /* allow_downscale has not lowered the quorum on the other nodes */
-    ASSUME_LEASE_EXCLUDES = 1 << 15, /* an absent node's extended lease is for the winners' rivals */
+    ASSUME_LEASE_EXCLUDES = 1 << 15, /* an absent node's extended lease holds up the winners */
 };
 
-/*
- * Returns the assumptions that the facts neither prove nor rule out, as far as they can matter to this
- * failure.
- */
+/* Returns the assumptions that can affect this failure and that the facts neither prove nor rule out. */
 unsigned trial_open_questions(const struct facts *facts, struct failure failure);
 
 struct trial_result {
     unsigned quorate_sides;        /* more than one: split brain */
     bool quorate[FACTS_NODES_MAX]; /* by index in core.nodes */
-    uint32_t lasts_s;              /* when quorum ends with an extended lease; 0 if it lasts */
+    uint32_t lasts_s;              /* the seconds until an expiring extended lease ends quorum, or 0 */
 };
 
 /* Simulates one failure. `assumed` is a subset of the open questions; the others are taken to be false. */

@@ -116,7 +116,7 @@ static struct place *find_place(struct layout *layout, const char *path)
     return NULL;
 }
 
-/* Notes the key or the start of a section that the reader is at. */
+/* Records the position of the key or section that the reader has just read. */
 static enum q_err note(struct layout *layout, const struct conf_reader *reader, const char *path,
                        struct q_failure *why)
 {
@@ -124,8 +124,9 @@ static enum q_err note(struct layout *layout, const struct conf_reader *reader, 
     bool is_heuristic = reader->depth >= 2 && strstr(path, ".heuristics.") != NULL;
 
     /*
-     * Corosync reads "a.b: c" as the key b in a section a, which an edit of that section would miss. A
-     * heuristic inside the device section is harmless, because it stays or goes with that section.
+     * Refuse dotted names. Corosync reads "a.b: c" as the key b in section a, and our edit of that section
+     * would miss the line. Heuristics are an exception, because they are kept or removed with the whole
+     * device section.
      */
     if (strchr(reader->name, '.') != NULL && !text_starts_with(path, "logging.") && !is_heuristic)
         return q_fail(why, Q_ERR_INVALID, "The name in line %" PRIu32 " has a dot.", reader->line);
@@ -359,7 +360,10 @@ static enum q_err add_device(const struct layout *layout, const struct conf_requ
     return Q_OK;
 }
 
-/* The user may mean the same arbiter by another name, but the file must be the same on all nodes. */
+/*
+ * Fails with a message that the file names another arbiter. We refuse even another name for the same arbiter,
+ * because the file must be the same on all nodes.
+ */
 static enum q_err refuse_other_arbiter(const char *host, uint64_t port, struct q_failure *why)
 {
     char option[32] = "";
@@ -413,7 +417,10 @@ static enum q_err remove_device(const struct layout *layout, const struct conf_r
     return Q_OK;
 }
 
-/* With lms, the votes are left to corosync, which gives the device one fewer than there are nodes. */
+/*
+ * Changes one key, for `quorate set`. A switch to lms also removes the device's votes, so that corosync uses
+ * its default: the number of nodes minus one.
+ */
 static enum q_err set_key(const struct layout *layout, const struct conf_request *request,
                           struct splices *splices, struct q_failure *why)
 {

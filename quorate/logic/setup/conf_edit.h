@@ -21,17 +21,18 @@ struct conf_request {
     enum conf_action action;
     const char *host; /* join: the arbiter */
     uint16_t port;
-    bool replace;           /* join: the address in an existing section may change */
-    const char *stale_node; /* join: for a new section; NULL: leave the key out */
+    bool replace;           /* join: an existing arbiter's address may be replaced */
+    const char *stale_node; /* join: the value for a new section, or NULL to omit the key */
     bool two_node;          /* leave: set two_node in place of the device */
     const char *key;        /* set: "algorithm", "tie_breaker", "stale_node" or "without_arbiter" */
-    const char *value;      /* set: as it is to be written; the caller has validated it */
+    const char *value;      /* set: the new value, which the caller has validated */
     bool raise_version;     /* raise totem.config_version if anything else changes */
 };
 
 struct conf_edit {
-    struct q_buf text;    /* the result */
-    struct q_buf changes; /* for people: lines that begin with "- " or "+ "; empty if nothing changes */
+    struct q_buf text; /* the result */
+    /* The changes for display, as lines that begin with "- " or "+ ". It is empty if nothing changes. */
+    struct q_buf changes;
 };
 
 /* Returns whether this is a host name or an IP address that can be written into the file. */
@@ -39,12 +40,14 @@ bool conf_edit_is_host(const char *host);
 
 /*
  * Edits the text of a corosync.conf for join, leave or set. A new device uses ffsplit for an even number of
- * nodes, and lms otherwise. It replaces two_node and expected_votes. Joining keeps every setting that the
- * device section already has, except the address.
+ * nodes, and lms otherwise. Adding it removes two_node and expected_votes. Joining keeps every setting that
+ * the device section already has, except the address.
  *
- * `edit` is initialised, and freed with conf_edit_fini after any result. Q_ERR_INVALID: the text cannot be
- * edited with certainty. Q_ERR_BUSY: it names another arbiter. Q_ERR_NOT_FOUND: the request does not fit this
- * cluster. Q_ERR_NO_MEMORY.
+ * Initialises `edit`; call conf_edit_fini() even after a failure. The errors are:
+ *  - Q_ERR_INVALID: the text cannot be edited safely.
+ *  - Q_ERR_BUSY: the text names another arbiter.
+ *  - Q_ERR_NOT_FOUND: the request does not fit this cluster.
+ *  - Q_ERR_NO_MEMORY.
  */
 enum q_err conf_edit(const void *text, size_t size, const struct conf_request *request,
                      struct conf_edit *edit, struct q_failure *why);

@@ -17,7 +17,7 @@ static bool may_be_pending(const char *key)
 
 static const char *remedy(const struct facts *facts)
 {
-    /* The nodes may have different arbiters in their files, so nobody must reload by hand. */
+    /* After an unfinished change, do not advise a reload: the nodes' files may name different arbiters. */
     if (facts->change.state == CHANGE_UNFINISHED)
         return "Undo that change, then run this command again.";
     return "Undo that change, or make it on all nodes and run corosync-cfgtool -R. Then run this command "
@@ -38,7 +38,10 @@ static enum q_err check_file(const struct facts *facts, const struct settings_fa
                           "The node list in corosync.conf is not the one that corosync runs with, and this "
                           "command would load it. %s",
                           remedy(facts));
-        /* In a line that lacks its colon, the key includes a part of the value, which may be a secret. */
+        /*
+         * The message truncates the key. If a line lacks its colon, the key includes part of the value, which
+         * may be a secret.
+         */
         if (!may_be_pending(one.key))
             return q_fail(
                 why, Q_ERR_BUSY,
@@ -56,7 +59,10 @@ enum q_err pending_check(const struct facts *facts, const struct conf_edit *edit
 
     settings_read_file(q_buf_bytes(&edit->text), edit->text.size, &after);
     err = check_file(facts, &after, why);
-    /* On Proxmox, the node's own file stays in place unless the shared one changes. */
+    /*
+     * If nothing is edited, check the node's own file too. On Proxmox, it is replaced only when the shared
+     * file changes.
+     */
     if (err == Q_OK && edit->changes.size == 0)
         err = check_file(facts, &facts->file_settings, why);
     if (err == Q_OK && key_has_changed)

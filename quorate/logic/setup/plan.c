@@ -98,9 +98,12 @@ static bool device_must_stop(const struct facts *facts, enum conf_action action,
 
     if (action == CONF_LEAVE || old.algorithm != new.algorithm)
         return true;
-    if (action == CONF_SET) /* our device follows a reload */
+    if (action == CONF_SET) /* only upstream's device needs a restart for a new tie-breaker */
         return !device->is_ours && !wire_tie_breaker_equal(old.tie_breaker, new.tie_breaker);
-    /* An extended lease lasts through the move, and a new arbiter honours it. A restart would end it. */
+    /*
+     * Keep the device running if quorum depends on its extended lease. A restart would end the lease, whereas
+     * a new arbiter honours it.
+     */
     if (device->extended_left_s > 0 && plan_needs_vote(&facts->core))
         return false;
     return !plan_same_arbiter(device, &after->file) || !(device->connected || device->votes_yes);
@@ -120,7 +123,7 @@ static void assume_devices(struct facts *after, bool run)
         node->has_device = node->has_registered_device = node->has_device_vote = run && node->is_member;
     after->device = run ? running : (struct device_facts){.state = SOURCE_ABSENT};
     after->device_has_process = run;
-    /* Join enables the unit and gets a certificate. */
+    /* Suppress findings about the unit and the certificate, because join will set up both. */
     after->device_unit.known = after->certificate.known = false;
 }
 
@@ -171,8 +174,8 @@ static void predict(const struct facts *facts, enum conf_action action, const st
 /* ---- what must not be done at all ---- */
 
 /*
- * Returns whether a node outside our ring is connected to the arbiter. This uses the presence, because the
- * verdict lacks nodes that connected later or have yet to report.
+ * Returns whether a node outside our ring is connected to the arbiter. It reads device.presence, because the
+ * latest verdict omits nodes that connected after it or have not reported yet.
  */
 static bool missing_node_is_connected(const struct facts *facts)
 {
@@ -252,7 +255,7 @@ static bool can_have_split_brain(const struct facts *facts)
     return outlook.outcome == OUTCOME_SPLIT_BRAIN;
 }
 
-/* Finds one failure that would end worse than today. */
+/* Finds a failure whose outcome would be worse after the change than it is now. */
 static bool find_worse_outcome(const struct facts *facts, const struct facts *after, struct outlook *worse)
 {
     static const int rank[] = {[OUTCOME_SPLIT_BRAIN] = 0,
@@ -272,7 +275,10 @@ static bool find_worse_outcome(const struct facts *facts, const struct facts *af
             facts,
             (struct failure){failures[i].kind, node != NULL ? facts_node(&facts->core, node->id) : NULL},
             &today);
-        /* An unknown outcome today means that the services might continue on a missing node. */
+        /*
+         * Do not count a change from "unknown" to "stops". Here, "unknown" only means that the services might
+         * continue on a missing node.
+         */
         if (rank[worse->outcome] < rank[today.outcome] &&
             !(today.outcome == OUTCOME_UNKNOWN && worse->outcome == OUTCOME_STOPS))
             return true;
@@ -297,7 +303,10 @@ static struct words count_nodes(uint32_t count)
     return words;
 }
 
-/* The outlook covers single failures. Counting the spare votes covers several at once. */
+/*
+ * Warns if the change makes the cluster more fragile. It compares the outlooks for single failures, and the
+ * numbers of spare votes for multiple failures.
+ */
 static void compare_outlooks(const struct facts *facts, struct plan *plan, struct q_buf *out)
 {
     const struct core_facts *old = &facts->core, *new = &plan->after.core;
@@ -356,7 +365,7 @@ static void compare_findings(const struct facts *facts, struct plan *plan, struc
     for (unsigned i = 0; i < plan->findings_after.problems; i++) {
         const struct finding *finding = &plan->findings_after.list[i];
 
-        /* The outlook has already said what these three would. */
+        /* Skip findings that exist already, and three checks that would only repeat the outlook. */
         if (findings_get(&plan->findings_before, finding->name, finding->subject.name) != NULL ||
             finding->check == CHECK_NO_RESERVE || finding->check == CHECK_UNPROVEN ||
             finding->check == CHECK_EVEN_WITHOUT_DEVICE)
@@ -367,7 +376,10 @@ static void compare_findings(const struct facts *facts, struct plan *plan, struc
     }
 }
 
-/* Shows that the new vote would be of no use. The change itself does no harm, so it needs no --force. */
+/*
+ * Tells the user if Pacemaker ignores quorum, which makes the new vote useless. The change itself does no
+ * harm, so this does not require --force.
+ */
 static void show_ignored_quorum(struct plan *plan, struct q_buf *out)
 {
     const struct finding *finding = findings_of_check(&plan->findings_after, CHECK_QUORUM_IGNORED, NULL);

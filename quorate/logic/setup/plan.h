@@ -14,14 +14,14 @@ struct plan {
     struct facts after;
     struct findings findings_before, findings_after;
     bool changes_config; /* corosync must reload, here or on another node */
-    bool stops_device;   /* the device cannot follow the change while running, or is removed */
-    bool is_risky;       /* there was a warning: the result is unsafe, or survives less */
+    bool stops_device;   /* the device must be restarted for the change, or is removed */
+    bool is_risky;       /* we have warned that the result is unsafe or more fragile */
 };
 
 /*
  * Works out what a change would do. `conf` has the values of the new file. Appends to `out` what the cluster
- * will survive, and any warnings. Q_ERR_INVALID: the change would cost quorum for good, or cause split brain;
- * `why` names the way out. Precondition: corosync answers and counts votes.
+ * will survive, and any warnings. Fails with Q_ERR_INVALID if the change would cost quorum permanently, or
+ * cause split brain. `why` then says what to do instead. Precondition: corosync answers and counts votes.
  */
 enum q_err plan_make(const struct facts *facts, enum conf_action action, const struct config_file_facts *conf,
                      struct plan *plan, struct q_buf *out, struct q_failure *why);
@@ -29,7 +29,7 @@ enum q_err plan_make(const struct facts *facts, enum conf_action action, const s
 /* Returns whether this node would lose quorum if its device stopped. */
 bool plan_needs_vote(const struct core_facts *core);
 
-/* Returns whether the two agree on all values of the quorum section. */
+/* Returns whether two configurations agree on all values of the quorum section. */
 bool plan_same_quorum(const struct config_file_facts *one, const struct config_file_facts *other);
 
 /* Returns a hash of the values that decide who gets quorum in a partition. */
@@ -38,11 +38,12 @@ uint64_t plan_digest(const struct config_file_facts *conf);
 /* Returns whether the device uses the one host that `conf` names. */
 bool plan_same_arbiter(const struct device_facts *device, const struct config_file_facts *conf);
 
-/* Returns whether corosync has these values of the quorum section, and counts votes by them. */
+/* Returns whether corosync has loaded the quorum section of `conf`, and counts votes accordingly. */
 bool plan_is_loaded(const struct core_facts *core, const struct config_file_facts *conf);
 
 /*
- * Returns whether corosync has yet to load these values, here or, after an interrupted run, on another node.
+ * Returns whether a reload is needed for these values. After an interrupted run, the answer is always yes,
+ * because another node may not have loaded them.
  */
 bool plan_changes_config(const struct facts *facts, const struct config_file_facts *conf);
 

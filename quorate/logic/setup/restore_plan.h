@@ -12,11 +12,11 @@
 #define RESTORE_OPTIONS_VARIABLE "COROSYNC_QNETD_OPTIONS"
 #define RESTORE_OPTIONS_SIZE 4096
 
-/* The backup's CAs, compared with those on the host. */
+/* How the backup's CAs compare with the CAs on this host. */
 enum restore_ca {
     RESTORE_CA_UNKNOWN,  /* the host has no readable CA */
     RESTORE_CA_SAME,     /* every node that is accepted now will be accepted afterwards */
-    RESTORE_CA_ROLLOVER, /* host and backup share a CA, but differ in a rollover's step */
+    RESTORE_CA_ROLLOVER, /* host and backup share a CA, but are at different steps of a rollover */
     RESTORE_CA_OTHER
 };
 

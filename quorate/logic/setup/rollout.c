@@ -3,9 +3,15 @@
 
 #include <string.h>
 
-/* The wait for a node without a running command. It is short, because the administrator may need minutes. */
+/*
+ * How long to wait for a node on which the command is not running, before we switch to ROLLOUT_WAIT_LONG.
+ * Waiting longer is pointless, because the administrator may need minutes to start it.
+ */
 #define ABSENT_MS 2000
-#define BARRIER_MS (2 * ROLLOUT_STEP_MS) /* a peer that is stuck times out first, and can say why */
+/*
+ * How long to wait for a running peer. A stuck peer reaches its own timeout first, and can then tell us why.
+ */
+#define BARRIER_MS (2 * ROLLOUT_STEP_MS)
 
 typedef bool peer_test(const struct rollout *rollout, const struct rollout_peer *peer);
 
@@ -189,7 +195,10 @@ static enum rollout_step forward(const struct rollout *rollout)
         return rollout_is_untouched(rollout) || can_undo(rollout) ? ROLLOUT_UNDO : ROLLOUT_ABANDON;
     if (any(rollout, has_failed) && can_undo(rollout))
         return ROLLOUT_UNDO;
-    /* Of two different commands, the one whose user is still watching gives way. */
+    /*
+     * If the nodes run different commands, fail the command that has not begun its long wait, because its
+     * user is still watching.
+     */
     if (rollout_is_untouched(rollout) && !rollout->is_in_long_wait && any(rollout, conflicts))
         return ROLLOUT_CONFLICT;
     if (rollout->has_acted)

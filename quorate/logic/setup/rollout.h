@@ -32,8 +32,11 @@ enum rollout_stage {
 /* What a run of the command tells the other nodes. All fields are bytes, so the struct is sent as it is. */
 struct rollout_report {
     uint8_t stage;
-    uint8_t needs_all;   /* false: this node has the configuration already, and can do the rest alone */
-    uint8_t is_undoing;  /* `stage` then counts towards the old state */
+    /*
+     * All nodes must take part. It is false if this node already has the configuration, and can finish alone.
+     */
+    uint8_t needs_all;
+    uint8_t is_undoing;  /* the stages now lead back to the old state */
     uint8_t cannot_undo; /* the run does not know the old state, or would lose quorum going back */
     char command[FACTS_COMMAND_SIZE];
     /* A hash of plan_digest() and the ring's key, in hexadecimal. All nodes must agree on it. */
@@ -43,15 +46,16 @@ struct rollout_report {
 
 struct rollout_peer {
     uint32_t id;
-    bool is_required;          /* the peer is listed, and the user has not agreed to do without it */
-    bool is_present;           /* a command is running on the peer */
-    bool has_reported;         /* the peer has told us which command it runs */
-    bool has_stopped;          /* the peer has reported STOPPED at some time */
-    bool was_interrupted;      /* an earlier run there vanished after it may have written its file */
+    bool is_required;  /* the peer has been a member during this run, so it must take part */
+    bool is_present;   /* a command is running on the peer */
+    bool has_reported; /* the peer has told us which command it runs */
+    bool has_stopped;  /* the peer has reported STOPPED at some time */
+    /* An earlier run on the peer has vanished, and may have written the peer's file. */
+    bool was_interrupted;
     bool has_heard_of_failure; /* the peer has reported that it is undoing */
     /* The peer's latest report for our command. It is kept after that run has ended. */
     struct rollout_report report;
-    /* The peer's latest command if it or its digest differs from ours, or else "". */
+    /* The peer's latest command, if the command or its digest differs from ours. Otherwise it is "". */
     char other_command[FACTS_COMMAND_SIZE];
     bool other_is_over;
 };
@@ -77,9 +81,9 @@ enum rollout_step {
     ROLLOUT_ACT,       /* do what leads to the next stage */
     ROLLOUT_ADVANCE,   /* report the next stage */
     ROLLOUT_WITHDRAW,  /* report STAGED again, because a run has disappeared before it reported STOPPED */
-    ROLLOUT_STEP_BACK, /* the withdrawal came before any file could change: restore the device */
+    ROLLOUT_STEP_BACK, /* restore the device after a withdrawal; no file has changed yet */
     ROLLOUT_TIME_OUT,  /* report a failure */
-    ROLLOUT_UNDO,      /* turn towards the old state */
+    ROLLOUT_UNDO,      /* start going back to the old state */
     /* The remaining steps end the run. */
     ROLLOUT_CONFLICT,
     ROLLOUT_CANCEL,
@@ -95,22 +99,19 @@ void rollout_take(struct rollout *rollout, enum rollout_step step);
 /* Returns whether this run has changed nothing so far. */
 bool rollout_is_untouched(const struct rollout *rollout);
 
-/*
- * Returns the entry for another node, which is added if it is new. NULL for this node, or if there is no
- * room.
- */
+/* Finds or adds the entry for another node. Returns NULL for this node's own ID, or if there is no room. */
 struct rollout_peer *rollout_peer(struct rollout *rollout, uint32_t id);
 
-/* Takes in another node's report, whose texts are terminated. */
+/* Processes another node's report. The report's strings must be NUL-terminated. */
 void rollout_hear(struct rollout *rollout, struct rollout_peer *peer, const struct rollout_report *report);
 
 /* Returns whether this node writes first. It is also the only one that writes a shared file. */
 bool rollout_is_leader(const struct rollout *rollout);
 
-/* Returns whether this peer keeps the run at its present stage. */
+/* Returns whether the run must wait for this peer before it goes on to the next stage. */
 bool rollout_awaits(const struct rollout *rollout, const struct rollout_peer *peer);
 
-/* Returns whether this run has failed, and a node that would wait for it does not know yet. */
+/* Returns whether this run has failed, and a node that would wait for us has not heard of the failure yet. */
 bool rollout_has_failure_to_tell(const struct rollout *rollout);
 
 #endif

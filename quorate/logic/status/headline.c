@@ -11,7 +11,7 @@
 
 const char *const headline_state_names[] = {"ok", "degraded", "down", "unknown"};
 
-/* Adds a finding to the cause, unless the headline has told it. */
+/* Appends a finding's text to the headline's cause, unless the headline already covers it. */
 static void tell(const struct findings *findings, unsigned index, struct headline *headline)
 {
     if (!headline->tells_what[index])
@@ -25,7 +25,7 @@ static bool is_first(const struct findings *findings, enum check_id check)
     return findings->problems > 0 && findings->list[0].check == check;
 }
 
-/* Notes that the headline says the same as this check's findings, in other words. */
+/* Marks this check's findings as covered, because the headline already says the same in other words. */
 static void cover(const struct findings *findings, enum check_id check, struct headline *headline)
 {
     for (unsigned i = 0; i < findings->problems && i < HEADLINE_FINDINGS_MAX; i++) {
@@ -254,7 +254,10 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
     bool is_about_arbiter;
 
     *headline = (struct headline){.countdown_s = outlook_countdown_s(facts)};
-    /* On a host that is both node and arbiter, another cluster's problem must not be taken for the node's. */
+    /*
+     * On a host that is both node and arbiter, use the arbiter's headline if the worst finding concerns a
+     * cluster that it serves. Otherwise the reader would blame the node's own cluster.
+     */
     if (facts_is_node(facts))
         is_about_arbiter =
             facts->core.quorate && headline->countdown_s == 0 && is_about_served_cluster(findings);
@@ -265,13 +268,22 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
     else
         find_for_node(facts, findings, headline);
     for (unsigned i = 0; i < findings->problems && i < HEADLINE_FINDINGS_MAX; i++) {
-        /* A stale node must not be overlooked if the headline has another cause, such as a countdown. */
+        /*
+         * Always mention that this node may be stale, even if the headline has another cause, such as a
+         * countdown.
+         */
         if (headline->cause[0] == '\0' || findings->list[i].check == CHECK_MAY_BE_STALE)
             tell(findings, i, headline);
-        /* A condition's evidence is only its age, which does not help with what to do. */
+        /*
+         * Hide the evidence of a daemon's condition. It only gives the condition's age, which does not help
+         * here.
+         */
         if (strchr(findings->list[i].name, '.') != NULL)
             headline->tells_evidence[i] = true;
-        /* Where the screen shows this finding, it says more exactly why the vote is lacking. */
+        /*
+         * If the screen shows this finding, omit the general sentence about the vote. The finding is more
+         * precise.
+         */
         if (findings->list[i].check == CHECK_ARBITER &&
             (i == 0 || findings->list[i].severity == SEVERITY_PROBLEM))
             headline->tells_vote = true;

@@ -14,14 +14,16 @@ extern const char *const headline_state_names[]; /* for programs: "degraded" */
 struct headline {
     enum headline_state state;
     char text[2 * FACTS_TEXT_SIZE];        /* without a full stop */
-    char cause[FACTS_WHY_SIZE];            /* whole sentences; "": all is well */
+    char cause[FACTS_WHY_SIZE];            /* whole sentences, or "" if all is well */
     uint32_t countdown_s;                  /* the time until this node loses quorum, or 0 */
     bool is_about_clusters;                /* `cause` only describes the worst clusters of this arbiter */
-    const struct cluster_facts *explained; /* `cause` is the reason for this cluster's state; or NULL */
+    const struct cluster_facts *explained; /* the cluster whose state `cause` explains, or NULL */
 
     /* What the headline already says, so that the rest of the screen need not repeat it. */
     bool tells_vote; /* why this node has or lacks the arbiter's vote */
-    /* For each finding's index: the headline covers its `what`, or its `evidence`. */
+    /*
+     * Whether the headline already covers a finding's `what` and its `evidence`, indexed like the findings.
+     */
     bool tells_what[HEADLINE_FINDINGS_MAX], tells_evidence[HEADLINE_FINDINGS_MAX];
 };
 
@@ -30,7 +32,10 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
 /* Returns the status like findings_exit_status(), but at least 1 if the state is unknown. */
 int headline_exit_status(const struct facts *facts, const struct findings *findings);
 
-/* Writes what the finding and its evidence add to the headline; that may be nothing. */
+/*
+ * Writes those parts of a finding's `what` and `evidence` that the headline does not cover. The result may be
+ * "".
+ */
 void headline_details(const struct headline *headline, const struct findings *findings, unsigned index,
                       char *text, size_t size);
 

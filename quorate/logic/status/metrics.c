@@ -231,7 +231,7 @@ static void put_device(const struct facts *facts, struct q_buf *out)
 
 /* ---- the arbiter on this host ---- */
 
-/* Appends the metric of the clusters of which no node is connected. */
+/* Appends, for each cluster without a connected node, the time when it was last seen. */
 static void put_vanished(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
     static const char name[] = "quorate_arbiter_cluster_last_seen_timestamp_seconds";
@@ -265,7 +265,10 @@ static void put_served(const struct arbiter_facts *arbiter, struct q_buf *out)
     for (uint32_t i = 0; i < arbiter->cluster_count; i++)
         nodes += arbiter->clusters[i].connected;
     head(out, name, "gauge", "Clusters by how many of their nodes are connected and have a vote");
-    /* An upstream arbiter does not know which clusters are absent, so 0 would be a guess. */
+    /*
+     * For an upstream arbiter, omit the counts of absent clusters. It does not track them, so 0 might be
+     * wrong.
+     */
     for (int i = 0; i < CLUSTER_STATE_COUNT; i++) {
         if (arbiter->is_ours || (i != CLUSTER_SHUT_DOWN && i != CLUSTER_VANISHED))
             text_append(out, "%s{state=\"%s\"} %" PRIu32 "\n", name, states[i], arbiter->in_state[i]);

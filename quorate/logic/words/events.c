@@ -15,12 +15,18 @@
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/words.h"
 
-/* A longer pause between two polls is a gap. The alert sender and an open status page poll more often. */
+/*
+ * If two polls are further apart than this, the time of a change between them counts as unknown. The alert
+ * sender and an open status page poll more often.
+ */
 #define LOOK_GAP_MS 15000
 #define CERTIFICATE_DAYS 30
 #define FORCED_TEXT "An administrator forced quorum on %s."
 
-/* The vote and quorum are logged by different processes, so one change can appear in either order. */
+/*
+ * Log lines within this time of each other describe the same change. Their order varies, because different
+ * processes log the vote and quorum.
+ */
 #define SAME_CHANGE_MS 1000
 /* The longest that an ordinary lease lasts. An extended lease may last longer. */
 #define LONGEST_LEASE_MS 15000
@@ -186,7 +192,7 @@ static const char *explain_refusal(enum cause_rule rule)
     return "The arbiter decided against this node's partition.";
 }
 
-/* Returns why the vote was lost, as a sentence about the past, or NULL if the cause is not that of a loss. */
+/* Returns why the vote was lost, as a sentence about the past, or NULL if `why` does not describe a loss. */
 static const char *explain_loss(const struct cause *why)
 {
     switch (why->vote) {
@@ -260,7 +266,9 @@ static void say_who_was_missing(const struct history *history, char cause[EVENTS
                   missing.count == 1 ? "was" : "were");
 }
 
-/* Writes the cause of a loss of quorum: the missing nodes, and why the arbiter's vote was lacking. */
+/*
+ * Writes the cause of a loss of quorum: the missing nodes, and why this node did not have the arbiter's vote.
+ */
 static void explain_quorum(struct history *history, struct event *loss)
 {
     bool lacked_vote = history->vote.state == POSSESSION_LACKING ||
@@ -391,13 +399,14 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
 }
 
 /*
- * Records a forced vote. The arbiter's vote stays lacking, so the end of the forced vote is not a new loss.
+ * Records that an administrator forced the vote. The node counts as not having the arbiter's vote, so no loss
+ * is reported when the forced vote ends.
  */
 static void read_vote_forced(struct history *history, int64_t time_ms)
 {
     const char *name = own_name(history);
 
-    /* The recorder may have logged the vote first, and taken it for the arbiter's. */
+    /* The recorder may already have logged this vote as granted by the arbiter. If so, correct that event. */
     for (uint64_t i = history->count - 1; is_same_change(events_get(history, i), time_ms); i--) {
         struct event *event = &history->ring[i % EVENTS_MAX];
 
@@ -437,8 +446,9 @@ static void read_vote_granted(struct history *history, int64_t time_ms, const ch
 }
 
 /*
- * Marks a loss of quorum as planned if a clean stop of the device caused it. The last running node loses
- * quorum in that way. This is an outage if corosync keeps running, but not if a shutdown follows.
+ * Marks a loss of quorum as planned if a clean stop of the device caused it. That happens whenever the last
+ * running node shuts down. Call this only once a shutdown has followed: if corosync keeps running, the loss
+ * is a real outage.
  */
 static void excuse_shutdown(struct history *history)
 {
@@ -584,7 +594,10 @@ void events_read_saved(struct history *history, const char *text, size_t size, i
         if (current != 0 && lines.boot_ms != current)
             note_boot(history, lines.boot_ms);
         current = lines.boot_ms;
-        /* A container reports its host's uptime, so it may have started later than `started_ms`. */
+        /*
+         * This boot began after every saved line. `started_ms` may be too early, because a container reports
+         * its host's uptime.
+         */
         if (time_ms > started_ms && time_ms <= EVENTS_TIME_MAX_MS)
             started_ms = time_ms;
         events_read_line(history, lines.line);

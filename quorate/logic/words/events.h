@@ -87,7 +87,7 @@ struct history {
     uint64_t first_new;
     /* The value that first_new will have at the next poll. */
     uint64_t first_unseen;
-    /* Some process is writing the event log now. */
+    /* Whether any process is writing the event log now. */
     bool is_recorded;
     /* The time since which the event log has had no gap. */
     int64_t since_ms;
@@ -105,7 +105,10 @@ struct history {
     struct core_facts core; /* the latest facts from corosync */
     struct possession quorum, vote;
     char vote_cause[EVENTS_CAUSE_SIZE]; /* why the vote was last lost */
-    /* An administrator has forced the vote. Meanwhile, the arbiter's vote counts as lacking. */
+    /*
+     * An administrator has forced the vote. While this is set, the node counts as not having the arbiter's
+     * vote.
+     */
     bool vote_is_forced;
     bool has_ended; /* the latest line says that the last writer was stopped cleanly */
     /* This node still had quorum when corosync last exited. */
@@ -117,7 +120,10 @@ struct history {
     bool lost_in_gap;
     uint32_t member_count; /* 0 if the members are not known */
     uint32_t members[FACTS_NODES_MAX];
-    /* The times of the previous polls of corosync and of the arbiter, or 0 before the first. */
+    /*
+     * When corosync last answered a poll, and when the arbiter was last compared. Each is 0 until that first
+     * happens.
+     */
     int64_t compared_ms, arbiter_compared_ms;
     /* The expiry time of the latest certificate that an event has warned about. */
     int64_t certificate_told;

@@ -12,7 +12,10 @@
 #define CLUSTERS_NAMED_MAX 3
 #define DIGEST_FACTOR 1000003
 
-/* The devices also stop cleanly when pcs or pvecm removes the arbiter from a cluster that keeps running. */
+/*
+ * The text allows for both cases, because the arbiter cannot tell them apart. The devices also stop cleanly
+ * when pcs or pvecm removes the arbiter from a running cluster.
+ */
 #define WAS_SHUT_DOWN "was shut down, or has left"
 
 const char *const served_state_names[CLUSTER_STATE_COUNT] = {"healthy",   "degraded", "split",

@@ -13,7 +13,10 @@ extern const char *const served_state_names[CLUSTER_STATE_COUNT];
 /* Computes each cluster's counts and state, and sorts the worst first. Call it once all nodes are added. */
 void served_assess(struct arbiter_facts *arbiter);
 
-/* Returns the cluster of that name, or NULL, after served_assess(). The clusters' nodes are not read. */
+/*
+ * Returns the cluster with this name, or NULL. Call served_assess() first. This does not read the clusters'
+ * nodes.
+ */
 const struct cluster_facts *served_find(const struct arbiter_facts *arbiter, const char *name);
 
 /* Returns the names of the nodes that are not connected. */
@@ -42,7 +45,7 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
 /* Appends why a split was decided as it was, or what the cluster is waiting for, if either applies. */
 void served_reason(const struct cluster_facts *cluster, char *text, size_t size);
 
-/* Appends the reason like served_reason, and when the wait ends. */
+/* Like served_reason(), but also says when the wait ends. */
 void served_explain(const struct cluster_facts *cluster, char *text, size_t size);
 
 /* Appends a decision of the arbiter's log in words. Returns false if it is of an unknown kind. */
@@ -51,7 +54,10 @@ bool served_decision(const struct cluster_facts *cluster, const struct cause *ca
 /* Appends how many clusters the arbiter serves, and what is wrong with the worst. */
 void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size);
 
-/* Appends the state of `count` clusters like this one, without a full stop: "Cluster alpha is split". */
+/*
+ * Appends a title for `count` clusters that are in the same state as `cluster`, such as "Cluster alpha is
+ * split". It has no full stop.
+ */
 void served_title(const struct cluster_facts *cluster, uint32_t count, char *text, size_t size);
 
 #endif

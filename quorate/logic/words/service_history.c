@@ -42,7 +42,10 @@ static bool has_event(const struct service_history *history, const struct servic
     return false;
 }
 
-/* Adds an event, unless it is known. Each new writer repeats the failures that the manager lists. */
+/*
+ * Adds an event, unless it is a duplicate. Duplicates occur because each new writer of the log repeats the
+ * failures that the resource manager still lists.
+ */
 static void put_event(struct service_history *history, struct service_event event, const char *service,
                       const char *node)
 {
@@ -105,7 +108,8 @@ static void append_change(struct service_timeline *timeline, struct service_chan
 }
 
 /*
- * Ends an outage. A restart that has since been proven counts from its own time, not from that of the proof.
+ * Ends an outage. If the service was restarted and has only now been shown to work, the outage ends at the
+ * time of the restart.
  */
 static void end_outage(struct service_history *history, struct service_timeline *timeline,
                        enum service_view view, struct service_change change, const char *node)
@@ -122,7 +126,7 @@ static void end_outage(struct service_history *history, struct service_timeline 
     put_event(history, end, timeline->name, node);
 }
 
-/* Begins or ends an outage in one view. The timeline does not have the change yet. */
+/* Begins or ends an outage in one view. Call it before appending the change to the timeline. */
 static void follow_outage(struct service_history *history, struct service_timeline *timeline,
                           enum service_view view, struct service_change change, const char *node)
 {
@@ -211,7 +215,10 @@ static bool read_service(struct service_history *history, int64_t time_ms, const
 
         for (failure.view = 0; failure.view < SERVICE_VIEW_COUNT; failure.view++)
             put_event(history, failure, name, node);
-        /* The service may have been restarted so quickly that no answer showed it stopped. */
+        /*
+         * Count a failure as a new restart. The service may have restarted so quickly that the probe never
+         * saw it stopped.
+         */
         if (timeline != NULL && timeline->restarted_ms != 0)
             timeline->restarted_ms = time_ms;
         return true;

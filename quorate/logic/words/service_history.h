@@ -4,8 +4,8 @@
  *
  * It is read from the service log (common/probe/service_log.h), and is kept apart from the node's other
  * events, so that it pushes none of them out and runs no hooks. An outage begins when the service stops
- * working, and ends only when the service is seen to run, or is disabled. Time that nobody has recorded is
- * unknown, and ends no outage.
+ * working, and ends only when the service is seen to run, or is disabled. During a gap in the log, the state
+ * is unknown. A gap does not end an outage.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_SERVICE_HISTORY_H
 #define QUORATE_QUORATE_LOGIC_WORDS_SERVICE_HISTORY_H
@@ -21,12 +21,13 @@ struct service_change {
 };
 
 /*
- * Whether it is an outage that a service has no place depends on a silence, which may be set or removed
- * later. So outages are worked out both ways, and the reader picks the events of one view.
+ * A service that no node may run counts as down, unless the administrator has silenced that finding. A
+ * silence can be added or removed at any time, so we compute the outages both ways. The caller picks the
+ * events of the view that applies.
  */
 enum service_view { SERVICE_VIEW_PLAIN, SERVICE_VIEW_UNPLACED_ACCEPTED, SERVICE_VIEW_COUNT };
 
-/* How far the reading of one service's outages has come, in one view. */
+/* Tracks the current outage of one service, in one view. */
 struct service_outage {
     /* When the service was first seen not to work; 0 if it works, or that is unknown. */
     int64_t interrupted_ms;
@@ -40,10 +41,15 @@ struct service_outage {
 
 struct service_timeline {
     char name[SERVICES_NAME_SIZE];
-    /* The changes that cover the last day, the oldest first. Before the first, the state is unknown. */
+    /*
+     * The changes that cover the last day, the oldest first. Before the first change, the state is unknown.
+     */
     struct service_change *changes;
     size_t count, capacity;
-    /* Since when an unproven instance has been running; 0 if none is. */
+    /*
+     * When the service was restarted, while it has not yet been shown to work (SERVICE_UNPROVEN). Otherwise
+     * 0.
+     */
     int64_t restarted_ms;
     struct service_outage outages[SERVICE_VIEW_COUNT];
 };
@@ -54,7 +60,10 @@ struct service_event {
     char service[SERVICES_NAME_SIZE], node[SERVICES_NAME_SIZE];
     /* The length of the outage that has ended, or of the gap in the log. */
     int64_t duration_ms;
-    /* The service's state was unknown just before the outage that begins, or during the outage that ends. */
+    /*
+     * The event's time is uncertain. For the start of an outage, the service's state was unknown just before
+     * it. For the end, the state was unknown during part of the outage.
+     */
     bool is_late;
     enum service_view view;
 };
@@ -70,7 +79,7 @@ struct service_history {
     /* The time of the latest line, and whether the states were known at that time. */
     int64_t last_ms;
     bool is_known;
-    /* Some process writes the log now. The caller sets this. */
+    /* Whether any process is writing the log now. The caller sets this. */
     bool has_writer;
 };
 

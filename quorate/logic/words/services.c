@@ -181,7 +181,8 @@ const char *services_consequence(const struct facts *facts)
 }
 
 /*
- * Returns the time of the latest quorum change since corosync started, if it is of `kind`, and otherwise 0.
+ * Returns the time of the latest quorum change since corosync started. Returns 0 if there was none, or if it
+ * is not of this `kind`.
  */
 static int64_t quorum_changed_at(const struct facts *facts, enum event_kind kind)
 {
@@ -217,8 +218,8 @@ static bool is_known_to_be_idle(const struct facts *facts)
 }
 
 /*
- * Says when the watchdog resets this node. Proxmox stops feeding it when the ring breaks. SBD does so when it
- * learns of the lost quorum.
+ * Says when the watchdog will reset this node. Proxmox stops feeding the watchdog as soon as the ring breaks,
+ * whereas SBD stops only when it learns that quorum is lost.
  */
 static void add_reset(const struct facts *facts, char *text, size_t size)
 {

@@ -16,16 +16,24 @@ const struct services_node *services_node(const struct facts *facts, const struc
 /* Returns what the probe says about a node, even a missing one, or NULL if it says nothing. */
 const struct services_node *services_find_node(const struct facts *facts, const struct node_facts *node);
 
-/* Returns entry `index` of the instances followed by the issues, or NULL past the end. */
+/*
+ * Returns entry `index` of a list that has all instances, followed by all issues. Returns NULL past the end.
+ */
 const struct service *services_get(const struct facts *facts, uint32_t index);
 
-/* Returns the group, clone or bundle that has this member; "" if none has, and NULL for an unknown name. */
+/*
+ * Returns the group, clone or bundle that contains `name`. Returns "" if there is none, and NULL if the name
+ * is unknown.
+ */
 const char *services_parent(const struct facts *facts, const char *name);
 
 /* Says why the node cannot take services: "is in standby", "is missing". Returns NULL if it can. */
 const char *services_why_unavailable(const struct facts *facts, const struct node_facts *node);
 
-/* Returns since when a quorate node has had quorum, in seconds since 1970; 0 if that is not known. */
+/*
+ * Returns when this node, which must be quorate, gained quorum, in seconds since 1970. Falls back on
+ * corosync's start time, and returns 0 if that is unknown too.
+ */
 int64_t services_quorum_since(const struct facts *facts);
 
 /* Returns the mask of service_nodes(), without the nodes that have left the ring. */

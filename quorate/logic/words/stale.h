@@ -26,7 +26,8 @@ const char *stale_rule_blocker(const struct facts *facts);
 void stale_add_rule(const struct facts *facts, char *text, size_t size);
 
 /*
- * Appends why the arbiter waits for the `current` nodes, and since when they ran alone if `fields` says so.
+ * Appends why the arbiter waits for the `current` nodes. If `fields` has the time since which they ran alone,
+ * appends that too.
  */
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size);
 

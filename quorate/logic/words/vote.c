@@ -67,7 +67,8 @@ bool vote_went_elsewhere(const struct core_facts *core, const struct cause *caus
 }
 
 /*
- * The count may include nodes that are off: ffsplit counts every node that a connected node has configured.
+ * The count may include nodes that are off: ffsplit counts every node in the node list of any connected
+ * device.
  */
 struct unlisted vote_unlisted(const struct core_facts *core, const struct cause *cause)
 {
@@ -149,7 +150,10 @@ static void add_decision(const struct core_facts *core, const struct cause *caus
 {
     bool has_winner = memchr(decision->wins, true, core->node_count) != NULL;
 
-    /* The winners are not told when the losers are switched off, so their information may be old. */
+    /*
+     * On the winning side, say "has split". Winners are not told when the losers are switched off, so the
+     * split may be over.
+     */
     if (has_winner && decision->loser_count > 0)
         words_add(text, size, "%s ",
                   decision->is_refusal ? "The cluster is split." : "The cluster has split.");

@@ -20,14 +20,18 @@ void vote_sentence(const struct core_facts *core, const struct cause *cause, cha
 void vote_describe(const struct facts *facts, char *text, size_t size);
 
 /*
- * Appends "The arbiter voted for NAMES, because ...", with the reason for `rule`. `count` counts the names.
+ * Appends "The arbiter voted for NAMES, because ...", with the reason for `rule`. `count` is the number of
+ * nodes in `names`.
  */
 void vote_add_winners(enum cause_rule rule, const char *names, uint32_t count, char *text, size_t size);
 
 /* Appends what the arbiter waits for, if anything. The preceding sentence must be about the arbiter. */
 void vote_add_wait(const struct cause *cause, char *text, size_t size);
 
-/* Returns whether the decision in `cause` refuses any configured node, which proves that it was running. */
+/*
+ * Returns whether the decision in `cause` refuses a configured node. That shows a split, because the refused
+ * node must have been running.
+ */
 bool vote_tells_of_split(const struct core_facts *core, const struct cause *cause);
 
 /*
@@ -43,7 +47,7 @@ bool vote_saw_split(const struct facts *facts);
 bool vote_went_elsewhere(const struct core_facts *core, const struct cause *cause,
                          bool holders[FACTS_NODES_MAX]);
 
-/* Nodes that the arbiter's decision in `cause` counts, but that are not in this node's list. */
+/* The nodes that the arbiter counted in a decision, but that are not in this node's node list. */
 struct unlisted {
     uint32_t count;
     uint32_t id; /* the ID of an unlisted node that is connected, or 0 */

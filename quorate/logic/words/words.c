@@ -11,7 +11,7 @@
 
 /* words_name() shows at most this many bytes of a name. */
 #define QUOTED_MAX 64
-/* Longer lines are hard to read, and shorter ones have no room for a word. */
+/* The limits on the line width. Longer lines are hard to read, and shorter lines may not fit a word. */
 #define COLUMNS_MIN 20
 #define COLUMNS_MAX 120
 

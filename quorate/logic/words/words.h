@@ -70,7 +70,10 @@ struct words words_field(const struct core_facts *core, const char *fields, cons
 /* Returns whether a name needs no quotes, neither in a sentence nor for a shell. */
 bool words_is_plain(const char *name);
 
-/* Returns another host's name for a sentence: in double quotes unless it is plain, and cut off if long. */
+/*
+ * Formats a name that came from another host for use in a sentence. Puts it in double quotes unless it is
+ * plain, and truncates it if it is long.
+ */
 struct words words_name(const char *name);
 
 /*
@@ -102,7 +105,9 @@ struct local_time {
     char second[12]; /* "23:59:58" */
 };
 
-/* Formats a time in the host's zone, as all times in sentences are. `time_s` counts from 1970. */
+/*
+ * Formats a time, given in seconds since 1970, in the host's time zone. All times in sentences use that zone.
+ */
 struct local_time words_time(int64_t time_s);
 
 /* Sets the function that returns how many seconds local time is ahead of UTC. Until then, the zone is UTC. */
@@ -118,9 +123,9 @@ void words_set_columns(unsigned columns);
 void words_set_command_style(const char *before, const char *after);
 
 /*
- * Appends the text in lines that fit the terminal: `first` before the first line, and as many blanks before
- * the others, or fewer if the terminal is narrow. A newline in the text begins a new line, and the
- * blanks after it are kept. A command is never broken, even if it is longer than a line.
+ * Appends the text, wrapped to the terminal's width. The first line starts with `first`. The other lines are
+ * indented by the same width, or by less on a narrow terminal. A newline in the text begins a new line, and
+ * the blanks after it are kept. A command is never broken, even if it is longer than a line.
  */
 void words_wrap(struct q_buf *out, const char *first, const char *text);
 
