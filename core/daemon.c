@@ -18,14 +18,18 @@
 #include "core/host/scheduling.h"
 #include "core/host/watchdog.h"
 
-#define TICK_MS 1000 /* short, so that a new token timeout soon takes effect */
-/* The main loop may block for at least this long, unless the unit's WatchdogSec sets another limit. */
+/* The interval for feeding the watchdogs. It is short, so that they soon adapt to a new token timeout. */
+#define TICK_MS 1000
+/*
+ * How long the main loop may block, unless the unit sets WatchdogSec. on_tick() allows more for long ring
+ * timeouts.
+ */
 #define WATCHDOG_LIMIT_MS 30000
 
 /* While the name service does not answer, the configuration is read again at this interval. */
 #define ATTEMPT_INTERVAL_MS 1000
 #define ATTEMPTS_PER_LINE 60
-/* The time that systemd is asked to allow for one attempt. Each name may take ten seconds or more. */
+/* The time that we ask systemd to allow for one attempt. Looking up one name may take ten seconds or more. */
 #define NAMES_TIMEOUT_S 600
 
 /* The upstream daemon's exit statuses (docs/spec/corosync-conf.md section 1); conf_report.h has more. */
@@ -107,7 +111,7 @@ static int fail(int status, const char *why)
     return status;
 }
 
-/* Returns the exit status after a failed load. The report has no error if memory ran out. */
+/* Returns the exit status after a failed load. If the report has no error, the cause was a lack of memory. */
 static int exit_status_of(const struct config_loaded *loaded)
 {
     int status = conf_report_exit_status(&loaded->report);

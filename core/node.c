@@ -19,9 +19,9 @@
 #include "core/host/logging.h"
 #include "core/host/watchdog.h"
 
-#define TIMER_REST_MS 20 /* the least interval between postponements of the timer */
+#define TIMER_REST_MS 20 /* the timer is postponed at most once in this interval */
 
-/* Applies an event, whose time is set here, and carries out its actions. Steps must not nest. */
+/* Sets the event's time, passes the event to the stack, and carries out the actions. Steps must not nest. */
 static void node_step(struct node *node, struct stack_event *event);
 
 /* Ends the process without leaving the ring: the other nodes must see it as failed. */
@@ -42,9 +42,9 @@ static void on_out_of_memory(void)
 /* ---- the timer ---- */
 
 /*
- * Sets the timer for the stack's deadline. The deadline moves with every token, mostly to a later time. In a
- * busy ring it is cheaper to let the timer fire early and set it again than to set it with every token; an
- * idle ring should not be woken in vain.
+ * Sets the timer for the stack's deadline, which moves with every token, mostly to a later time. We postpone
+ * the timer at most once per TIMER_REST_MS. In a busy ring, that saves setting it for every token. In an idle
+ * ring, it still avoids needless wake-ups.
  */
 static void set_timer(struct node *node, uint64_t now_ms)
 {
@@ -131,7 +131,9 @@ void node_log_findings(const struct conf_report *report)
 
 /* ---- reload ---- */
 
-/* Applies the new configuration to log and transport; on failure both stay as before. */
+/*
+ * Applies the new configuration to the log and the transport. On failure, it restores the old log settings.
+ */
 static enum q_err apply_config(struct node *node, const struct core_config *next, struct q_failure *why)
 {
     struct q_failure undo_why;

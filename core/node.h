@@ -45,15 +45,16 @@ struct node {
     bool is_left; /* the node has left the ring: the loop ends */
     uint32_t reloads_due;
     bool reloading;
-    struct loop_timer timer; /* never set for later than the stack's deadline */
+    struct loop_timer timer; /* fires at or before the stack's deadline */
     uint64_t timer_set_ms;
     struct loop_timer token_delay; /* ends the delay that TOTEM_ACT_DELAY asks for */
     int exit_status;
 };
 
 /*
- * Opens state, transport, stack and clients' listening sockets; takes ownership of `config`, even on failure.
- * node_stop is needed in any case. On failure `why` has the reason and node->exit_status the exit status.
+ * Opens the state directory, the transport, the stack and the listening sockets for clients. On failure,
+ * `why` has the reason, and node->exit_status is set. Even then, the node owns `config`, and the caller must
+ * call node_stop().
  */
 enum q_err node_start(struct node *node, qb_loop_t *loop, struct config_loaded *config,
                       const char *config_file, struct q_failure *why);

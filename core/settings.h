@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The command line of the core: the upstream daemon's options (docs/spec/corosync-conf.md section 1), `-l` of
- * its newest version, and long names for all of them. Parsed once by main.
+ * The core's command line, which main() parses once. It has the options of upstream's daemon
+ * (docs/spec/corosync-conf.md section 1), including `-l` from the newest release, and adds a long name for
+ * each.
  */
 #ifndef QUORATE_CORE_SETTINGS_H
 #define QUORATE_CORE_SETTINGS_H
@@ -11,10 +12,10 @@
 
 #include "common/base/err.h"
 
-/* The release of Corosync that the core and its tools stand in for; programs ask for it. */
+/* The Corosync version that the core and its tools report to programs that ask for one. */
 #define COROSYNC_VERSION "3.1.7"
 
-/* The action for main: the key of the option that selects it. */
+/* What main() should do. Except for CORE_RUN, each value is the letter of the option that selects it. */
 enum core_command { CORE_RUN = 0, CORE_TEST = 't', CORE_SHOW_HELP = 'h', CORE_SHOW_VERSION = 'v' };
 
 struct core_settings {

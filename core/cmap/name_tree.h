@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A balanced tree of entries with unique names, in byte order, used by the cmap store. Pure. A node is
- * embedded in its entry, whose owner also owns the name, which must not change while the node is in a tree.
- * Finding, stepping, adding and removing take logarithmic time. An iteration with name_tree_after() has no
- * state, so it survives any change of the tree, including the removal of the current entry.
+ * A balanced tree of entries with unique names, in byte order, used by the cmap store. Pure. The caller
+ * embeds a node in each entry, and owns the entry's name. The name must not change while the node is in a
+ * tree. Finding, stepping, adding and removing take logarithmic time. An iteration with name_tree_after() has
+ * no state, so it survives any change of the tree, including the removal of the current entry.
  */
 #ifndef QUORATE_CORE_CMAP_NAME_TREE_H
 #define QUORATE_CORE_CMAP_NAME_TREE_H

@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The key/value map (docs/spec/corosync-ipc.md section 5): typed values under names in byte order, iterators
- * over it and trackers of its changes. Pure. One per daemon; configurations that are read to be compared with
- * it are such maps too.
+ * The key/value map (docs/spec/corosync-ipc.md section 5). It holds typed values, sorted by name, and offers
+ * iterators and trackers of changes. Pure. The daemon has one live map, and reads each new configuration into
+ * another map.
  *
- * Iterators and trackers belong to a struct cmap_client: one per connection, and one for each part of the
- * core that follows keys. It is embedded in its owner and must be released with cmap_client_fini before the
- * store. Handle numbers are never reused: those of a finished iterator or tracker, and those of another
- * client, are bad handles.
+ * Iterators and trackers belong to a struct cmap_client. Each connection has such a client, and so does each
+ * part of the core that tracks keys. Release all clients with cmap_client_fini() before freeing the map.
+ * Handle numbers are never reused. A handle that was removed, or that belongs to another client, gives
+ * BAD_HANDLE.
  *
- * There are no callbacks. Notifications are appended to struct cmap_changes, in the order in which they are
- * to be sent: each change once, with its old and new value, and a notice for each tracker concerned. Code
- * that reacts by changing more keys does so afterwards, so that changes never nest (section 11 no. 1).
- * A change that fails leaves store and changes as they were.
+ * There are no callbacks. Notifications are appended to a struct cmap_changes, in the order in which they
+ * must be sent. It holds each change once, with its old and new value, and a notice for each matching
+ * tracker. Code that reacts by changing more keys does so afterwards, so changes never nest (section 11 no.
+ * 1).
  *
- * Lookups take logarithmic time; a change also takes time for each of its trackers.
+ * If a change fails, the map and the list of changes stay as they were. Lookups take logarithmic time. A
+ * change takes additional time for each of its trackers.
  */
 #ifndef QUORATE_CORE_CMAP_STORE_H
 #define QUORATE_CORE_CMAP_STORE_H
@@ -126,7 +127,8 @@ const char *cmap_store_next(const struct cmap_store *store, const char *prefix, 
                             struct cmap_value *value);
 
 /*
- * Deletes the keys with this prefix, except where `stays` (may be NULL) returns true. Fails with NO_MEMORY.
+ * Deletes the keys with this prefix, except those for which `stays` returns true. `stays` may be NULL. May
+ * fail with NO_MEMORY.
  */
 enum cs_error cmap_store_prune(struct cmap_store *store, const char *prefix,
                                bool (*stays)(const void *context, const char *name), const void *context,
@@ -134,7 +136,7 @@ enum cs_error cmap_store_prune(struct cmap_store *store, const char *prefix,
 /* Returns whether the map has the key. Can be passed to cmap_store_prune() as `stays`. */
 bool cmap_store_has(const void *store, const char *name);
 
-/* Sets several keys, named by printf formats, so that the caller checks for errors only once. */
+/* A helper for setting several keys with cmap_write(), so that the caller checks for errors only once. */
 struct cmap_writer {
     struct cmap_store *store;
     struct cmap_changes *changes;
@@ -151,9 +153,9 @@ void cmap_client_init(struct cmap_client *client, uint64_t id);
 void cmap_client_fini(struct cmap_store *store, struct cmap_client *client);
 
 /*
- * Whether programs of the cluster, such as the device, rely on this key: such keys name files that root opens
- * and commands that root runs, admit users, and decide votes. Only root may change them; admitted users may
- * set other keys.
+ * Returns whether only root may change this key. That applies to the keys on which cluster programs, such as
+ * the device, rely. They name files that root opens and commands that root runs, or they admit users or
+ * decide votes.
  */
 bool cmap_is_for_root(const char *name);
 /*
@@ -203,8 +205,8 @@ enum cs_error cmap_tracker_remove(struct cmap_store *store, struct cmap_client *
                                   uint64_t *cookie);
 
 /*
- * Checks the result of a write by the core itself. If clients have filled the map, only the key is lost. A
- * lack of memory ends the process (alloc.h).
+ * Checks the result of a write by the core itself, and exits if memory has run out (alloc.h). Other errors
+ * are ignored, so if clients have filled the map, the key is simply not set.
  */
 void cmap_require_memory(enum cs_error error);
 

@@ -34,8 +34,8 @@ struct cmap_handle {
 };
 
 /*
- * Appends the change and its notices if it has trackers. Values are copied. CS_ERROR_NO_MEMORY leaves
- * everything as it was; the caller then does not make the change.
+ * Appends a copy of the change to `changes`, with a notice for each tracker. Does nothing if the key has no
+ * trackers. On CS_ERROR_NO_MEMORY, `changes` is unchanged, and the caller must not make the change.
  */
 enum cs_error cmap_changes_record(const struct cmap_store *store, struct cmap_changes *changes,
                                   const char *name, enum cmap_track event, struct cmap_value new_value,

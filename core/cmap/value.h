@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The rules for names and typed values in the key/value map (docs/spec/corosync-ipc.md section 5.1). Pure. A
- * struct cmap_value is a view of bytes owned by others; numbers are in the host's byte order, text has one
- * terminator, which its size counts.
+ * struct cmap_value does not own its bytes. Numbers are in the host's byte order. Stored text ends with one
+ * NUL byte, which is included in its size.
  */
 #ifndef QUORATE_CORE_CMAP_VALUE_H
 #define QUORATE_CORE_CMAP_VALUE_H
@@ -13,7 +13,7 @@
 
 #define CMAP_NAME_MIN 3
 #define CMAP_NAME_MAX 255
-#define CMAP_VALUE_MAX 16384 /* bytes, as submitted */
+#define CMAP_VALUE_MAX 16384 /* bytes, before a missing terminator is added */
 
 /* The types of values. libcmap and the IPC messages use the same numbers. */
 enum cmap_type {
@@ -48,8 +48,8 @@ bool cmap_type_is_integer(enum cmap_type type);
 bool cmap_type_is_signed(enum cmap_type type);
 
 /*
- * Whether a submitted value may be stored: a known type, the exact size for numbers, for text no terminator
- * except at the end (where it is optional), and at most CMAP_VALUE_MAX bytes.
+ * Returns whether a value may be stored. It must have a known type, and at most CMAP_VALUE_MAX bytes. A
+ * number must have exactly its type's size. Text may have a NUL byte only at its end.
  */
 bool cmap_value_is_valid(const struct cmap_value *value);
 bool cmap_value_equal(const struct cmap_value *a, const struct cmap_value *b);

@@ -20,7 +20,7 @@
 #define CONF_ADDRESS_TEXT_SIZE 64
 
 struct conf_address {
-    int family; /* 4 or 6; 0: none */
+    int family; /* 4 or 6, or 0 if there is no address */
     uint8_t bytes[16];
     char text[CONF_ADDRESS_TEXT_SIZE]; /* the address in numeric form */
 };

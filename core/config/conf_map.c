@@ -11,7 +11,10 @@
 #include "core/config/conf_values.h"
 
 #define DEPTH_MAX (CONF_PATH_MAX / 2 + 2)
-/* The most keys that one section may hold back (struct held). Each key is compared with all the others. */
+/*
+ * The limit on the keys that one section may hold back (struct held). It is needed because each of these keys
+ * is compared with all the others.
+ */
 #define HELD_MAX 1024
 /* The buffer size of any name put together here, before its length is checked. */
 #define NAME_SIZE 1024
@@ -45,7 +48,7 @@ struct map_reading {
     bool is_uidgid_file, no_memory;
     struct frame frames[DEPTH_MAX]; /* the open sections; frames[0] is the file itself */
     size_t depth;
-    uint32_t ignored_depth; /* nesting depth inside an unusable section, itself included */
+    uint32_t ignored_depth; /* how deep we are inside an invalid section, or 0 */
     /* The path of the innermost open section, or "" at the top level. */
     char path[CONF_PATH_MAX + 1];
     struct held *held; /* newest first, the order in which the upstream daemon stores them */
@@ -110,8 +113,8 @@ static bool note_origin(struct map_reading *r, const char *name, uint32_t line)
                     advice, __VA_ARGS__)
 
 /*
- * Reports a name that cmap refuses, up to its first invalid character. If the colon after a key was
- * forgotten, the rest is the key's value, which may be a secret.
+ * Reports a name that cmap refuses. The message stops at the first invalid character, because after a
+ * forgotten colon the rest is the key's value, which may be a secret.
  */
 static void fail_about_name(struct map_reading *r, const char *name)
 {
@@ -236,7 +239,7 @@ static void end_logging_daemon(struct map_reading *r)
         snprintf(prefix, sizeof(prefix), "logging.logging_daemon.%s", name);
     else
         snprintf(prefix, sizeof(prefix), "logging.logging_daemon.%s.%s", name, subsys);
-    /* The daemon's own name is not a logging setting. */
+    /* For corosync itself, skip the key "name", which is not a logging setting. */
     store_held_text(r, prefix, strcmp(name, "corosync") == 0);
 }
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The keys that configuration files define (docs/spec/corosync-conf.md section 3), and where each was set, so
- * that later errors about a value can still name file and line. Pure. One map per reading of the files: the
- * main file first, then those of uidgid.d in the order of their names. At start its keys become the daemon's
- * own; at a reload they are compared with those.
+ * Reads configuration files into cmap keys (docs/spec/corosync-conf.md section 3). It remembers where each
+ * key was set, so that later errors can name the file and line. Pure.
+ *
+ * All files go into one map: first the main file, then the files in uidgid.d, sorted by name. At startup, the
+ * map's keys become the daemon's live keys. At a reload, they are compared with the live keys.
  */
 #ifndef QUORATE_CORE_CONFIG_CONF_MAP_H
 #define QUORATE_CORE_CONFIG_CONF_MAP_H
@@ -31,9 +32,9 @@ void conf_map_init(struct conf_map *map);
 void conf_map_fini(struct conf_map *map);
 
 /*
- * Adds the keys of one file. Errors go into the report (as CONF_STAGE_READ), and the key concerned is left
- * out. Q_ERR_AGAIN: facts are missing; start again with an empty map and report when they are known.
- * Q_ERR_NO_MEMORY.
+ * Adds the keys of one file. An invalid key is left out, and its error is added to the report (as
+ * CONF_STAGE_READ). Returns Q_ERR_AGAIN if facts about the host are missing; look them up, and start over
+ * with an empty map and report. May also fail with Q_ERR_NO_MEMORY.
  */
 enum q_err conf_map_read(struct conf_map *map, const char *file_name, const void *text, size_t size,
                          bool is_uidgid_file, struct conf_facts *facts, struct conf_report *report);

@@ -2,8 +2,8 @@
 /*
  * Collects the errors and warnings about a configuration, for the log or for `-t`. Pure.
  *
- * Each names the key and its value, and says what to do. They are in the order in which upstream's daemon
- * finds them, so the subject of the first error and the exit status match.
+ * Each names the key and its value, and says what to do. They are listed in the order in which upstream's
+ * daemon finds them, so that both daemons report the same first error and exit with the same status.
  */
 #ifndef QUORATE_CORE_CONFIG_CONF_REPORT_H
 #define QUORATE_CORE_CONFIG_CONF_REPORT_H
@@ -16,7 +16,10 @@
 #define CONF_FINDINGS_MAX 100 /* further findings are only counted */
 #define CONF_FINDING_TEXT_SIZE 2048
 
-/* The part of the start that fails, which decides the exit status (docs/spec/corosync-conf.md section 1). */
+/*
+ * The stage of startup at which an error occurs. It decides the exit status (docs/spec/corosync-conf.md
+ * section 1).
+ */
 enum conf_stage {
     CONF_STAGE_LOGGING, /* the logging settings: status 7 */
     CONF_STAGE_READ,    /* the syntax, and most settings: status 8 */
@@ -51,7 +54,10 @@ struct conf_report {
 void conf_report_init(struct conf_report *report);
 void conf_report_fini(struct conf_report *report);
 
-/* Adds a finding. The text names the key; `advice` (may be NULL) continues it after a semicolon. */
+/*
+ * Adds a finding. Its text should name the key. Unless `advice` is NULL, it is shown after the text and a
+ * semicolon.
+ */
 void conf_report_add(struct conf_report *report, int severity, enum conf_stage stage, struct conf_place place,
                      const char *advice, const char *format, ...) __attribute__((format(printf, 6, 7)));
 
@@ -61,8 +67,8 @@ const struct conf_finding *conf_report_first_error(const struct conf_report *rep
 int conf_report_exit_status(const struct conf_report *report);
 
 /*
- * Writes the finding as "FILE:LINE: TEXT; ADVICE", without the parts that it lacks.
- * Always terminated. It may contain bytes from the file: the caller makes it printable.
+ * Writes the finding as "FILE:LINE: TEXT; ADVICE", leaving out any missing part. The result is always
+ * NUL-terminated. It may contain arbitrary bytes from the file, so the caller must make it printable.
  */
 void conf_finding_text(const struct conf_finding *finding, char *text, size_t size);
 

@@ -48,7 +48,10 @@ bool conf_parse_dscp(const char *text, uint8_t *dscp);
 /* Writes the range of the type, such as "-128 to 127". */
 void conf_integer_range(enum cmap_type type, char *text, size_t size);
 
-/* Tells whether the key takes only certain words and the value is none of them. If so, lists those words. */
+/*
+ * Returns true if the key accepts only certain words, and `value` is not one of them. In that case, it lists
+ * the valid words in `allowed`.
+ */
 bool conf_word_is_wrong(enum conf_section section, const char *key, const char *value,
                         const struct conf_facts *facts, char *allowed, size_t size);
 

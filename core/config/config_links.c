@@ -24,7 +24,10 @@ static uint64_t number_or(struct config_reading *r, size_t link, const char *key
 
 /* ---- this node's own addresses ---- */
 
-/* Sets *address and *kept_text if `text` (may be NULL) resolves. */
+/*
+ * Resolves `text`, and stores the result in *address and a copy of the text in *kept_text. Reports an error
+ * if the text does not resolve. Does nothing if it is NULL, or has not been looked up yet.
+ */
 static void set_address(struct config_reading *r, const char *key, const char *text,
                         struct conf_address *address, const char **kept_text)
 {

@@ -131,7 +131,7 @@ static void read_format(struct config_reading *r)
     logging->timestamp = (enum core_timestamp)timestamp;
 }
 
-/* Adds a target with the daemon's settings. NULL: no memory. */
+/* Adds a log target that inherits the daemon's settings. Returns NULL if memory runs out. */
 static struct core_log_target *add_target(struct config_reading *r, const char *subsystem)
 {
     struct core_logging *logging = &r->config->logging;

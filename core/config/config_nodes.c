@@ -30,7 +30,10 @@ static const char *split_key(const char *name, uint32_t *position)
     return at + 1;
 }
 
-/* Parses the link number L in "ringL_addr". Like upstream, accepts a minus sign. False for any other key. */
+/*
+ * Parses the link number L in "ringL_addr". Like upstream, accepts a minus sign. Returns false for any other
+ * key.
+ */
 static bool split_ring(const char *key, uint32_t *link)
 {
     bool is_negative;
@@ -114,7 +117,10 @@ void config_read_nodes(struct config_reading *r)
 
 /* ---- finding this host in the node list (docs/spec/corosync-conf.md section 5.1) ---- */
 
-/* Compares the first `length` characters of `name` with `text`; with `cut_text`, only up to its first dot. */
+/*
+ * Returns whether `text` equals the first `length` characters of `name`. With `cut_text`, only the part of
+ * `text` before its first dot is compared.
+ */
 static bool matches(const char *text, const char *name, size_t length, bool cut_text)
 {
     size_t text_length = text == NULL ? 0 : cut_text ? strcspn(text, ".") : strlen(text);
@@ -198,7 +204,9 @@ static void find_by_listed_names(struct config_reading *r)
                 config->local_index = i;
         }
     }
-    /* An earlier name may still turn out to be this host. */
+    /*
+     * Discard the match while lookups are pending, because an earlier node may yet turn out to be this host.
+     */
     if (r->facts->wanted_count > 0)
         config->local_index = SIZE_MAX;
 }
@@ -217,7 +225,7 @@ static const char *node_key(const struct core_node *node, const char *key, char 
     return name;
 }
 
-/* Derives an id from an IPv4 address, as for udp and udpu. False: there is no IPv4 address. */
+/* Derives a node ID from an IPv4 address, for udp and udpu. Returns false if there is no IPv4 address. */
 static bool generate_id(struct config_reading *r, struct core_node *node, const struct conf_address *address)
 {
     const char *clear = cmap_store_text(r->keys, "totem.clear_node_high_bit");

@@ -40,7 +40,10 @@ static const char *const fixed_keys[] = {
     "system.state_dir",
 };
 
-/* A reload deletes keys with these prefixes if they are no longer in the files, or derived from them. */
+/*
+ * A reload deletes a key with one of these prefixes, unless the key is in the new files or is derived from
+ * them.
+ */
 static const char *const swept_prefixes[] = {
     "logging.",
     "totem.",
@@ -153,7 +156,7 @@ static void check_links(const struct core_config *now, const struct core_config 
     }
 }
 
-/* This node must stay in the list, with the same id. */
+/* Refuses to change this node's ID. */
 static void check_local_node(const struct core_config *now, const struct core_config *next,
                              const struct conf_map *map, struct conf_report *report)
 {
@@ -193,7 +196,7 @@ enum cs_error config_reload_apply(struct cmap_store *live, struct conf_map *map,
         error = cmap_store_prune(live, swept_prefixes[i], cmap_store_has, &map->keys, changes);
     for (const char *name = cmap_store_next(&map->keys, "", "", &value); name != NULL && error == CS_ERROR_OK;
          name = cmap_store_next(&map->keys, "", name, &value))
-        /* Clients could read the secret key, and it would end up in support reports. */
+        /* Never publish the secret key. Clients could read it, and it would end up in support reports. */
         if (strcmp(name, "totem.key") != 0)
             error = cmap_store_set(live, name, value, changes);
     return error;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A configuration that is read again while the daemon runs (docs/spec/corosync-conf.md section 9): which
- * changes take effect, which are ignored, and which are refused. Pure. The order of a
- * reload is
+ * Decides how the configuration is reloaded (docs/spec/corosync-conf.md section 9): which changes take
+ * effect, which are ignored, and which are refused. Pure. The order of a reload is
  *
  *     conf_map_read               the files
  *     config_reload_keep_fixed    reverts the keys that cannot change
@@ -14,8 +13,8 @@
  *     config_reload_apply         the keys
  *     config_reload_end(..., CS_ERROR_OK, NULL)
  *
- * An error before config_reload_begin refuses everything: the daemon continues unchanged, its keys show that,
- * and config_reload_end publishes the reason. The upstream daemon changes keys and settings one by one.
+ * An error before config_reload_begin refuses everything: the daemon's settings and keys stay unchanged, and
+ * config_reload_end publishes the reason. The upstream daemon changes keys and settings one by one.
  */
 #ifndef QUORATE_CORE_CONFIG_CONFIG_RELOAD_H
 #define QUORATE_CORE_CONFIG_CONFIG_RELOAD_H

@@ -12,8 +12,8 @@
 #include "core/config/votequorum_config.h"
 
 /*
- * Adds errors (stages read and service) for whatever prevents a start, and warnings for what is resolved
- * automatically. Only for a configuration that was read without errors.
+ * Adds an error to the report for anything that would prevent startup, and a warning for each conflict that
+ * is resolved automatically. Call it only for a configuration that was read without errors.
  */
 void config_start_check(const struct core_config *config, const struct conf_map *map,
                         struct conf_report *report);
@@ -22,8 +22,8 @@ void config_start_check(const struct core_config *config, const struct conf_map 
 bool config_priority_number(const char *priority, int32_t *number);
 
 /*
- * Builds votequorum's configuration from the keys (of the files, or the live ones) and the nodes of the
- * configuration. The keys still own the texts. The caller adds the votes kept on disk.
+ * Builds votequorum's configuration from `keys` and from the nodes in `config`. Its strings point into
+ * `keys`. The caller must fill in stored_expected_votes.
  */
 void config_votequorum(const struct core_config *config, const struct cmap_store *keys,
                        struct votequorum_config *votequorum,

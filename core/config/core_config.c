@@ -250,7 +250,7 @@ static void read_system(struct config_reading *r)
     const char *cgroup = cmap_store_text(r->keys, "system.move_to_root_cgroup");
     const char *state_dir = config_text(r, "system.state_dir");
 
-    /* libqb 2.0.6 isolates local users from each other less well in its socket mode. */
+    /* Ignore the socket mode, in which libqb 2.0.6 isolates local users from each other less well. */
     if (is_word(ipc, "socket"))
         config_warn(r, "system.qb_ipc_type", "remove the option",
                     "qb_ipc_type socket is less secure and is ignored: shared memory is used instead");

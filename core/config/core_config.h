@@ -28,7 +28,7 @@
 
 enum core_transport { CORE_TRANSPORT_KNET, CORE_TRANSPORT_UDPU, CORE_TRANSPORT_UDP };
 enum core_link_mode { CORE_LINK_PASSIVE, CORE_LINK_ACTIVE, CORE_LINK_RR };
-/* Which addresses of a name may be used, and which of them first. */
+/* Which address families a name may resolve to, in order of preference. */
 enum core_ip_version { CORE_IPV4, CORE_IPV6, CORE_IPV4_6, CORE_IPV6_4 };
 
 struct core_node {
@@ -36,9 +36,9 @@ struct core_node {
     uint32_t id;
     bool id_is_generated; /* the ID was derived from the address (udp and udpu only) */
     uint32_t key_count;   /* the number of keys in the node's section */
-    const char *name;     /* NULL: none */
+    const char *name;     /* NULL if not set */
     uint32_t votes;
-    const char *address_texts[CORE_LINKS_MAX]; /* ringL_addr as written; NULL: none */
+    const char *address_texts[CORE_LINKS_MAX]; /* ringL_addr as written, or NULL */
     struct conf_address addresses[CORE_LINKS_MAX];
 };
 
@@ -46,11 +46,11 @@ struct core_link {
     bool exists;
     /* This node's address on the link. Its family is 0 if the node has none. */
     struct conf_address local;
-    const char *local_text; /* ringL_addr of this node, or bindnetaddr; NULL: none */
+    const char *local_text; /* this node's ringL_addr or the bindnetaddr, or NULL */
     size_t member_count;    /* the nodes that have an address on this link */
     uint16_t port;
     struct conf_address multicast; /* for the udp transport only */
-    const char *multicast_text;    /* as published in cmap; NULL: none */
+    const char *multicast_text;    /* as published in cmap, or NULL */
     bool is_broadcast;
     uint8_t ttl;
     bool is_sctp;
@@ -65,7 +65,7 @@ enum core_debug { CORE_DEBUG_OFF, CORE_DEBUG_ON, CORE_DEBUG_TRACE };
 struct core_log_target {
     const char *subsystem; /* NULL for the daemon as a whole */
     bool to_stderr, to_syslog, to_logfile;
-    const char *logfile; /* NULL: none */
+    const char *logfile; /* NULL if not set */
     /* The facility of syslog(3) as a plain number, not shifted left like LOG_DAEMON. */
     int syslog_facility;
     int syslog_priority, logfile_priority;
@@ -84,14 +84,14 @@ enum core_cgroup { CORE_CGROUP_YES, CORE_CGROUP_NO, CORE_CGROUP_AUTO };
 
 struct core_system {
     bool sched_rr, allow_knet_handle_fallback;
-    const char *priority; /* max, min or a number; NULL: left alone */
+    const char *priority; /* "max", "min" or a number; NULL if not set */
     enum core_cgroup move_to_root_cgroup;
     const char *state_dir;
 };
 
 struct core_config {
     enum core_transport transport;
-    const char *cluster_name; /* NULL: none */
+    const char *cluster_name; /* NULL if not set */
     uint64_t config_version;
     enum core_ip_version ip_version;
     const char *crypto_model, *crypto_cipher, *crypto_hash; /* never NULL, but may be "none" */
@@ -100,7 +100,7 @@ struct core_config {
     /* The value of totem.key. As in the upstream daemon, the terminator is part of the secret key. */
     const char *key_text;
     enum core_link_mode link_mode;
-    uint8_t ip_dscp; /* 0: left to the transport */
+    uint8_t ip_dscp; /* 0 leaves the choice to the transport */
     struct totem_settings totem;
     /* The number of nodes for token_coefficient, which totem_config_read() needs when keys change later. */
     size_t token_node_count;
@@ -124,9 +124,12 @@ void core_config_fini(struct core_config *config);
 const struct core_node *core_config_node(const struct core_config *config, uint32_t node_id);
 
 /*
- * Reads the keys of files that were read without errors. Q_ERR_INVALID: errors have been added to the report.
- * Q_ERR_AGAIN: facts are missing; start again with an empty config and the report as it was. Q_ERR_NO_MEMORY.
- * Always call core_config_fini.
+ * Builds the configuration from the keys in `map`, which must have been read without errors. Call
+ * core_config_fini() even after a failure. The errors are:
+ *  - Q_ERR_INVALID: the report says what is wrong.
+ *  - Q_ERR_AGAIN: facts about the host are missing. Look them up, and start over with an empty `config` and
+ *    the report as it was before this call.
+ *  - Q_ERR_NO_MEMORY.
  */
 enum q_err core_config_read(struct core_config *config, const struct conf_map *map, struct conf_facts *facts,
                             struct conf_report *report);

@@ -142,7 +142,9 @@ static void check_retransmit(const struct checking *c, const struct totem_settin
 static void check_consensus(const struct checking *c, const struct totem_settings *s,
                             const struct cmap_store *keys)
 {
-    /* The default is derived from the token timeout. If that is too short, it has been reported already. */
+    /*
+     * Skip a default that was derived from too short a token timeout, because that error is already reported.
+     */
     if (s->token_ms < TIMEOUT_MS_MIN && number_of(keys, "totem.consensus") == 0)
         return;
     check_minimum(c, "totem.consensus", s->consensus_ms, TIMEOUT_MS_MIN);

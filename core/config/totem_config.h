@@ -32,8 +32,9 @@ void totem_config_check(const struct totem_settings *settings, const struct cmap
                         const struct conf_map *map, struct conf_report *report);
 
 /*
- * Applies keys of the running daemon that a client has changed. Q_ERR_INVALID: a rule is broken, the report
- * says which, and the settings stay as they are (the upstream daemon reports it too, but uses the values).
+ * Updates the settings after a client has changed the running daemon's keys. If the new values are invalid,
+ * it returns Q_ERR_INVALID with the reason in the report, and keeps the old settings. Upstream's daemon
+ * reports such values too, but uses them anyway.
  */
 enum q_err totem_config_update(struct totem_settings *settings, const struct cmap_store *keys,
                                size_t node_count, struct conf_report *report);

@@ -126,9 +126,9 @@ static void take_votes(struct votequorum_settings *settings, const struct votequ
         expected += device_votes;
     } else if (device_votes == 1 && expected % 2 == 1) {
         /*
-         * Expect the device's vote from the start. Upstream does so only after it has seen all nodes. Until
-         * then a bare majority would be quorate without that vote, while half of the nodes of an earlier,
-         * even node list could be quorate with it.
+         * Expect the device's vote from the start. Upstream expects it only after it has seen all nodes,
+         * which can cause split brain: a bare majority is quorate without the device's vote, while nodes that
+         * still have an earlier, even node list can be quorate as a half with that vote.
          */
         expected += device_votes;
     }
@@ -156,7 +156,7 @@ static void take_votes(struct votequorum_settings *settings, const struct votequ
 /* ---- contradictions ------------------------------------------------------------------------------------ */
 
 struct conflict {
-    const char *text; /* NULL: there is no conflict */
+    const char *text; /* NULL if there is no conflict */
     const char *remedy;
 };
 
@@ -165,7 +165,10 @@ struct conflict {
 #define ODD_WITH_LMS                                                                                         \
     "quorum.auto_tie_breaker and quorum.last_man_standing are both on, and the sum of votes is odd"
 
-/* Returns the first setting, other than two_node, that conflicts with a device. `options` are in effect. */
+/*
+ * Returns the first setting, other than two_node, that conflicts with a device. Pass the options that are in
+ * effect.
+ */
 static struct conflict device_conflict(const struct votequorum_config *config,
                                        const struct votequorum_options *options, const struct sum *sum)
 {
@@ -205,8 +208,8 @@ static void settle_two_node(struct votequorum_settings *settings, const struct v
 }
 
 /*
- * Returns whether the tie-breaker is unsafe because wait_for_all is off. With an odd sum there is no exact
- * half: without wait_for_all the tie-breaker could mistake a minority for a half.
+ * Returns whether the tie-breaker is unsafe because wait_for_all is off. An odd sum of votes has no exact
+ * half, so without wait_for_all the tie-breaker could mistake a minority for a half.
  */
 static bool tie_breaker_needs_all(const struct votequorum_settings *settings, const struct sum *sum)
 {

@@ -43,7 +43,7 @@ struct votequorum_config {
     uint32_t node_id; /* this node */
     const struct votequorum_config_node *nodes;
     size_t node_count;
-    uint32_t expected_votes; /* 0: not set */
+    uint32_t expected_votes; /* 0 if not set */
     /* The votes of this node, if it is not in the node list. */
     uint32_t votes;
     bool two_node;
@@ -52,7 +52,7 @@ struct votequorum_config {
     bool last_man_standing;
     uint32_t last_man_standing_window_ms;
     bool auto_tie_breaker;
-    const char *auto_tie_breaker_node; /* NULL: not set */
+    const char *auto_tie_breaker_node; /* NULL if not set */
     bool allow_downscale;
     bool expected_votes_tracking;
     /* The value that expected_votes_tracking has stored on disk, or 0. */
@@ -66,10 +66,12 @@ struct votequorum_config {
 
 /* Sets the defaults. */
 void votequorum_config_default(struct votequorum_config *config);
-/* Reads the keys quorum.*; those of the wrong type count as missing. The caller fills in the rest. */
+/*
+ * Reads the keys quorum.*. A key of the wrong type counts as missing. The caller fills in the other fields.
+ */
 void votequorum_config_read(struct votequorum_config *config, const struct cmap_store *keys);
 
-/* The values are those of runtime.votequorum.atb_type. */
+/* The kinds of auto_tie_breaker. The numbers are published in runtime.votequorum.atb_type. */
 enum votequorum_tie_breaker {
     VOTEQUORUM_TIE_BREAKER_NONE,
     VOTEQUORUM_TIE_BREAKER_LOWEST,
@@ -126,8 +128,8 @@ enum q_err votequorum_settings_start(struct votequorum_settings *settings,
                                      struct votequorum_complaints *complaints);
 
 /*
- * Updates the settings while the daemon runs. Options keep their value from the start, except two_node and
- * what it implies. Q_ERR_INVALID: everything stays as it is, the first complaint says why.
+ * Updates the settings while the daemon runs. The options keep their values from startup, except for two_node
+ * and what it implies. On Q_ERR_INVALID, nothing changes, and the first complaint says why.
  */
 enum q_err votequorum_settings_update(struct votequorum_settings *settings,
                                       const struct votequorum_config *config,

@@ -27,7 +27,10 @@ static const struct core_config *running;
 /* When a reload stops waiting for the name service, on the monotonic clock. */
 static uint64_t deadline_ms;
 
-/* A lookup cannot be interrupted, so it may outlive its caller. The thread owns this until it is joined. */
+/*
+ * The state of the lookup thread, which owns it until the thread is joined. It is static, because a lookup
+ * cannot be interrupted and so may outlive its caller.
+ */
 static struct {
     bool is_started;
     pthread_t thread;
@@ -98,7 +101,10 @@ static void *run_lookup(void *unused)
     return unused;
 }
 
-/* Like find_host. False: there was no answer before the deadline, and `fact` is unchanged. */
+/*
+ * Like find_host(), but gives up at the reload's deadline. It then returns false, and leaves `fact`
+ * unchanged.
+ */
 static bool find_host_in_time(enum conf_fact_kind kind, const char *name, struct conf_fact *fact)
 {
     const struct timespec until = {.tv_sec = (time_t)(deadline_ms / 1000),
@@ -166,7 +172,10 @@ static bool find_account(enum conf_fact_kind kind, const char *name, uint64_t *i
     const struct passwd *user = NULL;
     const struct group *group = NULL;
 
-    /* A number need not belong to an account; the highest one means "no user" to the kernel. */
+    /*
+     * Accept any numeric ID, even without an account. UINT32_MAX is excluded, because it means "no user" to
+     * the kernel.
+     */
     if (text_parse_number(name, 0, UINT32_MAX - 1, id))
         return true;
     if (kind == CONF_FACT_USER && (user = getpwnam(name)) != NULL)

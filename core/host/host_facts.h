@@ -12,9 +12,10 @@
 /*
  * Finds the host's own name and addresses. Fails with Q_ERR_IO or Q_ERR_NO_MEMORY.
  *
- * `running`: NULL at start; at a reload the configuration in effect, borrowed for the lookups that follow.
- * All nodes reload at once, and none passes the token on meanwhile. So the lookups of host names may take a
- * quarter of the token timeout in all; later ones get no answer.
+ * `running` is NULL at startup. At a reload, it is the configuration in effect, which must stay valid during
+ * the lookups that follow. All nodes reload at once, and none passes the token on meanwhile. A reload
+ * therefore waits at most a quarter of the token timeout for all host names together. Any further lookup
+ * counts as unanswered.
  */
 enum q_err host_facts_begin(struct conf_facts *facts, const struct core_config *running);
 /* Looks up one fact for conf_facts_resolve(). Blocks on files and on the name service. */

@@ -47,7 +47,10 @@ void logging_close(void)
     log_close();
 }
 
-/* Opens the file unless an earlier subsystem has done so. -1: errno says why. */
+/*
+ * Returns the descriptor of a log file, which it opens unless an earlier subsystem has done so. Returns -1
+ * and sets errno on failure.
+ */
 static int file_for(struct log_setup *setup, size_t subsystem, const char *path)
 {
     for (size_t i = 0; i < subsystem; i++)

@@ -18,11 +18,14 @@ void logging_open(bool foreground);
 void logging_close(void);
 
 /*
- * Applies the log settings, which the caller need not keep. Q_ERR_IO: a file cannot be opened, `why` says
- * which and why; the previous settings stay in effect. Q_ERR_NO_MEMORY.
+ * Applies the log settings. The caller need not keep them afterwards. Fails with Q_ERR_IO if a file cannot be
+ * opened, or with Q_ERR_NO_MEMORY. `why` then has the details, and the previous settings stay in effect.
  */
 enum q_err logging_configure(const struct core_logging *settings, struct q_failure *why);
-/* Reopens the files, after log rotation. Q_ERR_IO: at least one could not be opened and stays as it was. */
+/*
+ * Reopens the files after log rotation. If a file cannot be reopened, logging continues to the old file, and
+ * the result is Q_ERR_IO.
+ */
 enum q_err logging_reopen(void);
 
 #endif

@@ -35,7 +35,10 @@ void ring_store_close(struct ring_store *store)
     store->fd = store->ring_fd = -1;
 }
 
-/* Reads a file of exactly `size` bytes. Returns false if it is missing, or damaged, which also sets `why`. */
+/*
+ * Reads a file of exactly `size` bytes. Returns false if the file is missing or damaged. `why` gets a message
+ * only if it is damaged.
+ */
 static bool read_file(int directory_fd, const char *name, void *bytes, size_t size, struct q_failure *why)
 {
     int fd = openat(directory_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -95,7 +98,7 @@ enum q_err ring_store_save(struct ring_store *store, uint64_t ring_seq, struct q
 
     if (overwrite(store->ring_fd, ring_seq))
         return Q_OK;
-    /* There is no file yet, or it has been deleted or damaged. */
+    /* Overwriting has failed, because the file is missing or damaged. Create a new file. */
     err = replace_file(store->fd, store->ring_name, store->ring_name_new, &ring_seq, sizeof(ring_seq), why);
     if (err == Q_OK)
         open_ring_file(store);

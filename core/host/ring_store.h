@@ -10,8 +10,8 @@
  * A file is written completely or not at all, because a truncated one could cause a ring ID to be reused. The
  * ring's file stays open and is overwritten in place, which needs neither a new descriptor nor disk space.
  *
- * Nothing is synced, so that a busy disk cannot delay the ring. What a killed process wrote is in the page
- * cache, and no datagram of an old ring outlives a reboot.
+ * Nothing is synced, so that a busy disk cannot delay the ring. That is safe: if the process is killed, its
+ * writes survive in the page cache, and after a reboot no datagram of an old ring is left.
  */
 #ifndef QUORATE_CORE_HOST_RING_STORE_H
 #define QUORATE_CORE_HOST_RING_STORE_H

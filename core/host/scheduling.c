@@ -74,8 +74,10 @@ void scheduling_lock_memory(void)
                  strerror(errno));
         return;
     }
-    /* Later mappings are locked page by page on first use: thread stacks and client buffers are mostly
-     * empty. */
+    /*
+     * Lock later mappings page by page on first use, because thread stacks and client buffers are mostly
+     * empty.
+     */
     if (mlockall(MCL_CURRENT) != 0 || mlockall(MCL_FUTURE | MCL_ONFAULT) != 0)
         log_line(LOG_WARNING,
                  "Swapping can stall this node, because mlockall failed: %s. Check free memory, and that "

@@ -13,7 +13,9 @@
 /* Sets the process's priority and control group. The settings must have passed config_start_check(). */
 void scheduling_apply(const struct core_system *settings);
 
-/* Existing mappings are loaded and locked; later ones are locked on first use. */
+/*
+ * Locks the process's memory. Existing mappings are loaded now, and later mappings are locked on first use.
+ */
 void scheduling_lock_memory(void);
 
 #endif

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Starts the thread, which lives until the process exits. False: the thread cannot be created. */
+/* Starts the thread, which lives until the process exits. Returns false if the thread cannot be created. */
 bool watchdog_start(int exit_status);
 
 /*

@@ -23,7 +23,10 @@
 #include "core/services/ipc_wire.h"
 #include "core/services/message_queue.h"
 
-/* Each retry can fill a client's 1 MiB ring buffer, so this interval keeps up with the fastest reader. */
+/*
+ * The range of the delay before queued messages are retried. Each retry can fill a client's 1 MiB ring
+ * buffer, so the shortest delay keeps up with the fastest reader.
+ */
 #define RETRY_MS_MIN 1
 #define RETRY_MS_MAX 16
 /*
@@ -49,7 +52,7 @@ struct ipc_connection {
     uid_t uid;
     uint32_t pid;
     int fd;                         /* watched by the loop */
-    bool is_closing;                /* to be disconnected from the loop */
+    bool is_closing;                /* a later job of the loop will disconnect the client */
     bool is_stuck;                  /* the client has read nothing for STUCK_MS */
     uint64_t taken_ms;              /* when the client last read, or began to fall behind */
     struct message_queue queues[2]; /* indexed by enum ipc_message */
@@ -58,7 +61,7 @@ struct ipc_connection {
 };
 
 struct ipc_service {
-    qb_ipcs_service_t *qb; /* NULL: not open */
+    qb_ipcs_service_t *qb; /* NULL if the service is not open */
     /* The request rate in effect: what the stack allows, or STACK_FLOW_OFF while `is_behind`. */
     enum stack_flow flow;
     size_t backlog; /* bytes queued for the service's clients, except stuck clients */
@@ -71,7 +74,7 @@ struct ipc_server {
     ipc_event_fn *on_event;
     void *context;
     struct ipc_service services[SERVICE_COUNT];
-    struct ipc_connection **slots; /* NULL: free */
+    struct ipc_connection **slots; /* a free slot is NULL */
     size_t slot_count, slot_capacity;
     uint64_t serial;
     uint64_t active_count, closed_count;
@@ -124,7 +127,10 @@ static void clear_queues(struct ipc_connection *connection)
     message_queue_clear(&connection->queues[IPC_EVENT]);
 }
 
-/* A stuck client's backlog does not throttle the service. */
+/*
+ * Marks a client as stuck or not. A stuck client's bytes are left out of the backlog that throttles its
+ * service.
+ */
 static void set_stuck(struct ipc_connection *connection, bool is_stuck)
 {
     struct ipc_service *service = &the_server->services[connection->service];
@@ -138,7 +144,7 @@ static void set_stuck(struct ipc_connection *connection, bool is_stuck)
         service->backlog += queued_bytes(connection);
 }
 
-/* Gives the connection an id; false: no room. */
+/* Gives the connection a slot and an ID. Returns false if there is no room. */
 static bool assign_id(struct ipc_server *server, struct ipc_connection *connection)
 {
     size_t slot = 0;
@@ -563,7 +569,10 @@ void ipc_server_free(struct ipc_server *server)
 
 /* ---- statistics (docs/spec/corosync-ipc.md section 5.9) ---- */
 
-/* Where the upstream daemon's keys have a memory address, ours have the connection's id. */
+/*
+ * Writes a connection's statistics. The keys contain the connection's ID where upstream's have a memory
+ * address.
+ */
 static void write_statistics(struct cmap_writer *w, const struct ipc_connection *connection)
 {
     const struct message_queue *events = &connection->queues[IPC_EVENT];

@@ -23,16 +23,16 @@
 #include "core/stack/stack.h"
 
 /*
- * The most bytes that may wait for one client. The upstream daemon has no limit; a client this far behind
- * would use up all memory, and none of it can be swapped.
+ * The most bytes that may be queued for one client. Without a limit, as in upstream's daemon, a client that
+ * stops reading could use up all memory, and our memory cannot be swapped out.
  */
 #define IPC_QUEUE_MAX (256u << 20)
 
 /*
- * The number of bytes waiting for all clients of a service at which its requests are deferred, until half of
- * them have been read. A client that sends more than it reads back is slowed down to the rate at which it
- * reads; the upstream daemon's queues grow without limit. A client that has read nothing at all for a tenth
- * of a second does not count, so it cannot slow down the others.
+ * When more than this many bytes are queued for a service's clients, the service takes no requests until the
+ * backlog has halved. That slows a sender down to the rate at which clients read. (Upstream's queues grow
+ * without limit instead.) A client that has read nothing for 100 ms does not count, so it cannot slow down
+ * the others.
  */
 #define IPC_BACKLOG_MAX (8u << 20)
 
@@ -52,14 +52,19 @@ enum q_err ipc_server_listen(struct ipc_server *server, enum service_id service,
 
 enum ipc_message { IPC_ANSWER, IPC_EVENT };
 
-/* Sends or queues head and body (NULL: none) as one message; nothing if the connection has ended. */
+/*
+ * Sends or queues `head` and `body` as one message. `body` may be NULL. Does nothing if the connection has
+ * ended.
+ */
 void ipc_server_send(struct ipc_server *server, uint64_t conn, enum ipc_message kind, const void *head,
                      size_t head_size, const void *body, size_t body_size);
 
-/* Applies stack_flow to all services; cheap if nothing has changed. */
+/* Adjusts each service's request rate to what stack_flow() allows. This is cheap if nothing has changed. */
 void ipc_server_update_flow(struct ipc_server *server);
 
-/* Sets the keys stats.ipcs.* (section 5.9); those of former clients are deleted. */
+/*
+ * Sets the keys stats.ipcs.* (docs/spec/corosync-ipc.md section 5.9), and deletes the keys of former clients.
+ */
 void ipc_server_statistics(struct ipc_server *server, struct cmap_store *keys);
 void ipc_server_clear_statistics(struct ipc_server *server);
 

@@ -37,7 +37,8 @@ static struct {
     struct ipc_watch *watches; /* indexed by descriptor */
     int count;
     size_t spent;
-    bool accepting; /* a listener is being dispatched: the next descriptor added is a new connection */
+    /* A listener's callback is running, so the next descriptor that libqb adds is a new connection. */
+    bool accepting;
 } state;
 
 void ipc_watch_init(qb_loop_t *loop)

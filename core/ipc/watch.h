@@ -22,12 +22,12 @@ void ipc_watch_fini(void);
 /* Returns the poll handlers to pass to each of libqb's IPC servers. */
 struct qb_ipcs_poll_handlers *ipc_watch_handlers(void);
 
-/* Returns the descriptor that libqb watches for this connection; -1: none. */
+/* Returns the descriptor that libqb watches for this connection, or -1 if there is none. */
 int ipc_watch_find(const qb_ipcs_connection_t *connection);
-/* Pauses or resumes a client. A paused descriptor only reports that the client hangs up. */
+/* Pauses or resumes a client. While it is paused, its descriptor is watched only for a hang-up. */
 void ipc_watch_pause(int fd, bool paused);
 
-/* Charges a request to the current turn; false: the turn is over. */
+/* Charges a request to the current client's turn. Returns false if that turn is over. */
 bool ipc_watch_spend(size_t size);
 
 #endif

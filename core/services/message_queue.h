@@ -23,7 +23,10 @@ struct message_queue {
     size_t byte_count;
 };
 
-/* Appends a copy of head and body (NULL: none), one behind the other. False without memory. */
+/*
+ * Appends a message that consists of `head` followed by `body`, which may be NULL. The bytes are copied.
+ * Returns false if memory runs out.
+ */
 bool message_queue_add(struct message_queue *queue, const void *head, size_t head_size, const void *body,
                        size_t body_size, bool for_this_ring);
 void message_queue_remove_first(struct message_queue *queue);

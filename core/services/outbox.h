@@ -34,12 +34,13 @@ enum outbox_type {
 };
 
 enum outbox_task {
-    OUTBOX_RELOAD, /* read the configuration again; STACK_EV_RELOADED answers */
+    OUTBOX_RELOAD, /* reload the configuration, and answer with STACK_EV_RELOADED */
     OUTBOX_REOPEN_LOGS,
     /* The stack is to shut down cleanly. `number` is 1 if this node does not belong in the ring. */
     OUTBOX_LEAVE,
-    OUTBOX_EXIT,          /* the ring has been left: end with status 0 */
-    OUTBOX_DIE,           /* exit now with an error, without leaving the ring; text: why */
+    OUTBOX_EXIT, /* the ring has been left: end with status 0 */
+    /* Exit at once with an error, without leaving the ring. The text gives the reason. */
+    OUTBOX_DIE,
     OUTBOX_CRYPTO_USE,    /* knet: send with the new key from now on */
     OUTBOX_CRYPTO_FORGET, /* knet: the previous key is no longer needed */
     /* A client has changed the cmap key that the text names. Both the stack and the shell react. */
@@ -63,7 +64,7 @@ struct outbox_item {
     uint64_t number;       /* for TASK: its argument */
     size_t head_offset;
     size_t head_size;
-    const uint8_t *body; /* NULL: none */
+    const uint8_t *body; /* may be NULL */
     size_t body_size;
 };
 

@@ -74,7 +74,10 @@ bool quorum_is_quorate(const struct quorum *quorum)
 
 #define ONLY_FIELD IPC_ANSWER_SIZE
 
-/* Lists begin before the padded end of the fixed part, so these messages end with four unused bytes. */
+/*
+ * The layouts of the events. The node lists start inside the padding of the fixed part, so each message ends
+ * with four unused bytes.
+ */
 #define QUORUM_0_ID 3 /* the quorum event for clients of model 0 */
 #define QUORUM_0_SEQ 32
 #define QUORUM_0_COUNT 40
@@ -153,10 +156,7 @@ static void subtract(struct node_set *to, const struct node_set *all, const stru
             node_set_add(to, all->ids[i]);
 }
 
-/*
- * Logs a list of nodes. Like the lines about the primary component, it has upstream's wording, because
- * support tools search for it.
- */
+/* Logs a list of nodes. The line has upstream's wording, because support tools search for it. */
 static void log_nodes(const char *label, const struct node_set *nodes, struct outbox *out)
 {
     char text[400];
@@ -180,8 +180,8 @@ static void log_sync(const struct quorum *quorum, struct outbox *out)
 }
 
 /*
- * Notes the new membership. Clients are not told of an aborted synchronisation, but a node that was missing
- * from it leaves `carried`, so that it is later reported as having left.
+ * Notes the new membership. If this synchronisation is aborted, clients never hear of it. So we remove its
+ * missing nodes from `carried` now, and the next nodelist event reports them as having left.
  */
 static void on_sync_init(struct quorum *quorum, const struct service_event *event, struct outbox *out)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The service quorum: what clients of libquorum learn about the membership and votequorum's verdicts
+ * The quorum service, which tells libquorum's clients about the membership and votequorum's verdicts
  * (docs/spec/corosync-ipc.md section 7). It decides nothing. Pure. One per daemon, stepped by the stack under
  * the contract of service.h; it sends no messages to other nodes.
  *
@@ -9,9 +9,9 @@
  *   quorum event       | quorum_report; track start                     | the newest report
  *
  * A client of model 0 gets quorum events only. Joined and left nodes are relative to the previous nodelist
- * event: a node that has left and returned in the meantime, noticed or not, is in both lists. Without a
- * provider there are no reports, and the node counts as quorate with an empty view, as in the upstream
- * daemon. An answer comes after the events that its request has caused.
+ * event: a node that has left and returned since that event is in both lists. Without a provider there are no
+ * reports, and the node counts as quorate with an empty view, as in the upstream daemon. An answer comes
+ * after the events that its request has caused.
  */
 #ifndef QUORATE_CORE_SERVICES_QUORUM_H
 #define QUORATE_CORE_SERVICES_QUORUM_H
@@ -22,7 +22,7 @@
 #include "core/services/outbox.h"
 #include "core/services/service.h"
 
-/* The values are request ids. */
+/* The requests of libquorum. The values are their IDs on the wire. */
 enum quorum_request_type {
     QUORUM_GET_QUORATE,
     QUORUM_TRACK_START,

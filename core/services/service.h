@@ -79,7 +79,7 @@ struct service_event {
             const uint8_t *bytes; /* for REQUEST: the request with its header */
             size_t size;
             bool is_guest; /* for REQUEST: the client is not root */
-            /* For REQUEST: the ring has room for a message. Only votequorum gets requests when it has not. */
+            /* For REQUEST: whether the ring has room for a message. It can be false only for votequorum. */
             bool can_send;
         } client;
     } u;
@@ -102,7 +102,10 @@ static inline void service_header_put(uint8_t *bytes, uint32_t id, size_t size, 
     totem_put_u32(bytes + 8, (uint32_t)size, order);
 }
 
-/* Returns the size in the header; 0 if it is more than the `arrived` bytes, or less than the layout needs. */
+/*
+ * Returns the size that the header states. Returns 0 if that exceeds the `arrived` bytes, or is below
+ * `needed`.
+ */
 static inline size_t service_header_size(const uint8_t *bytes, size_t arrived, size_t needed,
                                          enum totem_order order)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The synchronisation after a change of the membership, as a pure machine: all members go through the union
- * of their services in the order of their ids, and none continues with the next before all have finished with
- * the present one (docs/spec/totem-protocol.md section 13). The shell reports what the ring delivers and
+ * Synchronises the services after a membership change. Pure. The members go through every service that any of
+ * them has, in the order of the service IDs. No member starts the next service until all have finished the
+ * current service (docs/spec/totem-protocol.md section 13). The shell reports what the ring delivers and
  * services answer, and calls services and sends messages in the order of the actions. Nothing here blocks or
  * knows what a service does.
  *
@@ -64,7 +64,7 @@ enum sync_action_type {
     SYNC_ACT_ACTIVATE,
     SYNC_ACT_ABORT,
     SYNC_ACT_COMPLETE,
-    SYNC_ACT_IGNORED /* an invalid message, or one from a node that is not a member: for the log */
+    SYNC_ACT_IGNORED /* log that a message was invalid, or came from a non-member */
 };
 
 struct sync_action {
@@ -83,7 +83,7 @@ struct sync {
     struct node_set members;
     struct node_set transitional; /* the members that were also in the previous ring */
     uint64_t all_services;        /* the union of all members' services */
-    uint32_t current;             /* in PROCESS and BARRIER_WAIT: whose turn it is */
+    uint32_t current;             /* in PROCESS and BARRIER_WAIT: the current service */
     struct node_set heard;        /* the nodes that have sent the expected message */
 };
 

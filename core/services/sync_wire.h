@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The two messages of synchronisations, in the group "sync", starting at their header
- * (docs/spec/totem-wire.md section 9). Pure; owns nothing. Services are bits of a set: their ids are 0 to 63
- * (no real node has others, or could receive messages for them).
+ * Encodes and decodes the two synchronisation messages, which are sent to the group "sync"
+ * (docs/spec/totem-wire.md section 9). Pure.
  *
- * Upstream nodes never convert these messages, so they cannot share a ring with nodes of the other byte
- * order; this code reads them in the sender's byte order.
+ * A set of services is a bit mask, so service IDs must be 0 to 63. No real node has other IDs. We read these
+ * messages in the sender's byte order. Upstream nodes do not convert them, and so cannot share a ring with
+ * nodes of the other byte order.
  */
 #ifndef QUORATE_CORE_SERVICES_SYNC_WIRE_H
 #define QUORATE_CORE_SERVICES_SYNC_WIRE_H

@@ -9,8 +9,8 @@
 #include "core/stack/stack_internal.h"
 
 /*
- * The shortest time that a new ring is allowed. The arbiter waits this long for a losing partition, and
- * starts its wait at least two heartbeats later.
+ * A new ring is always allowed at least this long. That is safe, because the arbiter waits equally long for a
+ * losing partition, and starts its wait at least two heartbeats later than we do.
  */
 #define LIMIT_MS_MIN 30000
 
@@ -20,9 +20,11 @@ static bool has_device(const struct stack *stack)
 }
 
 /*
- * Returns how long a new ring may take. With a device, the limit must stay within the arbiter's wait for as
- * many clusters as possible. That wait begins when the device has withdrawn its vote; until then, a slow
- * verdict must not cost the quorum.
+ * Returns how long a new ring may take before quorum is suspended.
+ *
+ * With a device, we allow fewer attempts to form the ring, so that in most clusters the limit ends before the
+ * arbiter stops waiting for us. The arbiter's wait begins only when our device withdraws its vote. Until then
+ * we add sync_timeout, so that a slow verdict does not cost us quorum.
  */
 static uint64_t limit_ms(const struct stack *stack)
 {
@@ -44,7 +46,10 @@ static bool ring_is_gone(const struct stack *stack)
     return status.state != TOTEM_OPERATIONAL || !totem_ring_equal(&status.ring, &stack->sync.ring_id);
 }
 
-/* A slow synchronisation does not cost the quorum if the ring has enough votes anyway. */
+/*
+ * Returns whether the next ring is still forming. A synchronising ring counts as formed if it already has
+ * enough votes, so that a slow synchronisation does not cost it quorum.
+ */
 static bool is_forming(const struct stack *stack)
 {
     return ring_is_gone(stack) || (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum));
@@ -76,12 +81,14 @@ uint64_t overdue_deadline_ms(const struct stack *stack)
 }
 
 /*
- * Suspends the quorum after a long pause of this process. Steps follow each other within a fraction of the
- * token timeout, so a longer gap was a pause, and it has broken the ring. The other members drop this node
- * token + consensus after the pause began. Its own consensus timeout only starts now, and until that ends it
- * would show its old quorum beside theirs.
+ * Suspends the quorum after a long pause of this process.
  *
- * After a shorter pause there is time to hear the others again. Those that answer have not dropped this node.
+ * Steps normally follow each other within a fraction of the token timeout. A gap of more than that timeout
+ * was therefore a pause, and has broken the ring. The other members drop this node once the token and
+ * consensus timeouts have passed since the pause began. Our own consensus timeout starts only when we wake
+ * up, so we would show our old quorum while the others already have theirs.
+ *
+ * If we wake up before that deadline, we wait for it. Members that answer meanwhile have not dropped us.
  */
 static void check_pause(struct stack *stack, uint64_t now_ms)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a reload would do to the other members of the ring. Each node reads its own copy of the file and
- * decides alone. If one member refuses a node list that the others accept, they no longer talk to each other.
- * So a node refuses the file when it can see that this would happen and could cost the quorum.
+ * Checks what a reload would do to the other members of the ring. Each node reads its own copy of the file
+ * and decides alone. If one member refuses a node list that the others accept, they no longer talk to each
+ * other. So a node refuses the file when it can see that this would happen and could cost the quorum.
  */
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +17,10 @@ static bool shares_an_address(const struct core_node *a, const struct core_node 
     return false;
 }
 
-/* Returns the entry in `next` that a running member will take for itself, by name or address; or NULL. */
+/*
+ * Returns the entry in `next` that a running member will recognise as its own, by name or else by address.
+ * Returns NULL if there is none.
+ */
 static const struct core_node *find_entry(const struct core_config *next, const struct core_node *member)
 {
     for (size_t i = 0; i < next->node_count && member->name != NULL; i++)
@@ -52,8 +55,8 @@ static void refuse_new_id(const struct core_node *member, const struct core_node
 }
 
 /*
- * Removed members go on with the old list, as a partition of their own. That is harmless if they cannot be
- * quorate, and some tools remove a node first and stop it afterwards.
+ * Refuses to remove running members if they could stay quorate, because they keep the old list and form their
+ * own partition. Otherwise it only warns, because some tools remove a node first and stop it afterwards.
  */
 static void check_removed(struct stack *stack, const struct node_set *removed, struct conf_report *report)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Clients: who may connect, and which of their requests may be executed now (docs/spec/corosync-ipc.md
- * sections 1.3 and 1.4).
+ * Decides which clients may connect, and which of their requests may be executed now
+ * (docs/spec/corosync-ipc.md sections 1.3 and 1.4).
  */
 #include <stdio.h>
 
@@ -119,7 +119,7 @@ void requests_on_request(struct stack *stack, const struct stack_event *event)
         execute(stack, event);
 }
 
-/* Each connection has keys among the statistics, so the next sample of those is brought forward. */
+/* Also takes the next sample of the statistics early, because each connection has its own keys there. */
 void requests_on_client(struct stack *stack, const struct stack_event *event, enum service_event_type type)
 {
     cmap_service_hasten(stack->cmap);

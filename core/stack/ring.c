@@ -62,7 +62,10 @@ static void send_queued(struct stack *stack, const char *group, struct message_q
     }
 }
 
-/* Even these messages need a backlog: Totem's queue may be full from rings in which this node never sent. */
+/*
+ * Even synchronisation messages go through a backlog. Totem's queue may still be full of messages from
+ * earlier rings, in which this node never got to send.
+ */
 void ring_send_sync(struct stack *stack, const uint8_t *bytes, size_t size)
 {
     q_require_memory(message_queue_add(&stack->sync_backlog, bytes, size, NULL, 0, true));
@@ -83,8 +86,8 @@ void ring_multicast(struct stack *stack, const struct outbox_item *item)
     enum q_err err = Q_ERR_AGAIN;
 
     /*
-     * An outdated node sends no CPG join list. It leaves before the synchronisation ends, and upstream nodes
-     * would keep its processes in their groups.
+     * If this node's config_version is outdated, drop its CPG join list. The node leaves before the
+     * synchronisation ends, and upstream nodes would keep its processes in their groups.
      */
     if (stack->is_outdated && ipc_get_u32(head.bytes, 0) == service_message_id(SERVICE_CPG, CPG_JOIN_LIST))
         return;

@@ -182,8 +182,8 @@ static bool go_on_leaving(struct stack *stack)
 
 /*
  * Sets cpg's request rate by how full the ring's queue is. The gaps between the ranges give hysteresis
- * (docs/spec/corosync-ipc.md section 1.5). While clients may send, there is room for the largest message: cpg
- * messages get no answer, so one that does not fit would be lost unnoticed.
+ * (docs/spec/corosync-ipc.md section 1.5). Clients are stopped unless there is room for the largest message.
+ * A cpg message gets no answer, so a message that does not fit would be lost unnoticed.
  */
 static void update_flow(struct stack *stack)
 {
@@ -203,8 +203,9 @@ static void update_flow(struct stack *stack)
 }
 
 /*
- * Only cpg's clients can fill the ring's queue, so only they wait for it. The queue stays full for as long as
- * the ring is broken, which is exactly when the quorum device must be heard and others ask for the quorum.
+ * A full ring queue stops only cpg's clients, because only they can fill it. The queue stays full for as long
+ * as the ring is broken. That is exactly when the device must be able to vote, and other clients ask about
+ * quorum.
  */
 enum stack_flow stack_flow(const struct stack *stack, enum service_id service)
 {
@@ -212,7 +213,7 @@ enum stack_flow stack_flow(const struct stack *stack, enum service_id service)
         return STACK_FLOW_OFF;
     if (service != SERVICE_CPG)
         return STACK_FLOW_FAST;
-    /* A node that is leaving waits for its queue to drain. */
+    /* Take no more messages while leaving, because the node is waiting for its queue to drain. */
     return stack->leaving == STACK_FLUSHING ? STACK_FLOW_OFF : stack->flow;
 }
 
@@ -286,7 +287,10 @@ static void handle(struct stack *stack, const struct stack_event *event)
 /* A step that comes this much after its deadline shows that the process was paused, not idle. */
 #define LATE_MS 100
 
-/* After a pause, a vote that has expired must end before any waiting request is answered. */
+/*
+ * Updates the stack's time. After a long pause, it runs votequorum's timers first, so that an expired vote
+ * ends before any waiting request is answered.
+ */
 static void advance_time(struct stack *stack, uint64_t now_ms)
 {
     uint64_t before_ms = stack->now_ms;

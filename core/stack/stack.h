@@ -52,16 +52,17 @@ enum stack_event_type {
     STACK_EV_REACHABLE,   /* knet: some node has become reachable */
     /* The files have been read again. u.reloaded.next is NULL if they were refused. */
     STACK_EV_RELOADED,
-    STACK_EV_SHUTDOWN, /* a signal: leave cleanly, whatever clients say */
+    STACK_EV_SHUTDOWN, /* a signal has arrived: leave cleanly, without asking clients */
     STACK_EV_TIME
 };
 
 struct stack_event {
     enum stack_event_type type;
     uint64_t now_ms;
-    uint64_t wall_ms;   /* the time of day, only for display */
-    uint32_t random;    /* a random number; its quality does not matter */
-    const char *source; /* DATAGRAM: the sender's address, for the log; NULL: the transport does not say */
+    uint64_t wall_ms; /* the time of day, only for display */
+    uint32_t random;  /* a random number; its quality does not matter */
+    /* For DATAGRAM: the sender's address for the log, or NULL if the transport does not provide it. */
+    const char *source;
     union {
         uint64_t ring_seq;
         struct {
@@ -71,7 +72,7 @@ struct stack_event {
         struct {
             uint64_t conn;
             enum service_id service;
-            bool is_guest;        /* CONNECT, REQUEST: a user who was admitted and is not root (service.h) */
+            bool is_guest;        /* for CONNECT and REQUEST: the client is not root */
             uint32_t pid;         /* for CONNECT: the client's PID */
             const uint8_t *bytes; /* REQUEST: the bytes that have arrived, whatever their size field says */
             size_t size;
@@ -109,13 +110,13 @@ struct stack_start {
 enum q_err stack_new(struct stack **stack, const struct stack_start *start);
 void stack_free(struct stack *stack);
 
-/* Applies one event; appends what must be done. */
+/* Applies one event, and appends what must be done to `out`. */
 void stack_step(struct stack *stack, const struct stack_event *event, struct stack_actions *out);
 
 /* Returns when the next STACK_EV_TIME is due. Delivering that event early or late is harmless. */
 uint64_t stack_deadline_ms(const struct stack *stack);
 
-/* Asserts the invariants (tests, simulator, fuzzers). */
+/* Asserts the invariants. It is meant for tests, the simulator and fuzzers. */
 void stack_check(const struct stack *stack);
 
 /* ---- what the shell asks ------------------------------------------------------------------------------- */
@@ -139,8 +140,9 @@ enum stack_flow { STACK_FLOW_OFF, STACK_FLOW_SLOW, STACK_FLOW_NORMAL, STACK_FLOW
 enum stack_flow stack_flow(const struct stack *stack, enum service_id service);
 
 /*
- * Checks a configuration that has passed config_reload_check against the running members. Q_ERR_INVALID:
- * refused, `report` says why. Q_ERR_NO_MEMORY.
+ * Checks that a reload is safe for the other members of the ring. `next` must have passed
+ * config_reload_check(). Fails with Q_ERR_INVALID if the reload is refused, and `report` then says why. May
+ * also fail with Q_ERR_NO_MEMORY.
  */
 enum q_err stack_check_reload(struct stack *stack, const struct core_config *next, const struct conf_map *map,
                               struct conf_report *report);

@@ -60,7 +60,8 @@ struct stack {
     bool was_ready;
     /* The time spent on new rings since a synchronisation last ended (overdue.c). */
     uint64_t forming_ms;
-    uint64_t dropped_ms; /* after a pause: when the others drop this node (overdue.c); or STACK_NEVER */
+    /* After a pause, the time at which the other nodes drop this node (overdue.c). Otherwise STACK_NEVER. */
+    uint64_t dropped_ms;
 
     struct cmap_service *cmap;
     struct cfg *cfg;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-blackbox: asks the upstream core to write its black box to a file, which is complete when the core
- * answers, and runs qb-blackbox to print it. Our core keeps none (docs/spec/corosync-ipc.md section 14).
+ * corosync-blackbox asks upstream's core to write its black box to a file, and then runs qb-blackbox to print
+ * that file. The file is complete once the core has answered. Our core has no black box
+ * (docs/spec/corosync-ipc.md section 14).
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -45,7 +46,10 @@ static cs_error_t request_dump(void)
     return error;
 }
 
-/* Returns the newest black box's mtime in ns, or 0. The file's name would change only once a second. */
+/*
+ * Returns the mtime of the newest black box in nanoseconds, or 0 if there is none. We cannot detect a new
+ * file by its name, which changes only once a second.
+ */
 static uint64_t written_ns(void)
 {
     struct stat file;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-cfgtool: links, addresses, reload, stop, compatible with the upstream tool
- * (docs/spec/votequorum.md section 9.4).
+ * corosync-cfgtool shows links and addresses, and makes corosync reload or stop. It is compatible with
+ * upstream's tool (docs/spec/votequorum.md section 9.4).
  */
 #include <inttypes.h>
 #include <poll.h>
@@ -355,7 +355,10 @@ static int reload(struct cfgtool *connection)
         printf("Done\n");
         return CORE_TOOL_OK;
     }
-    /* The core has not read the file, so the key would describe an earlier reload. */
+    /*
+     * After TRY_AGAIN, do not show the error key. The core has not read the file, so the key is from an
+     * earlier reload.
+     */
     if (error == CS_ERR_TRY_AGAIN) {
         fprintf(stderr, "The reload failed (Error %s): %s\n", cs_strerror(error),
                 "corosync is busy or a new membership is forming; nothing has changed, so try again");

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-cmapctl: keys and values of the core's maps, read, changed and followed, as the upstream tool does
- * it (docs/spec/corosync-ipc.md section 5).
+ * corosync-cmapctl reads, changes and tracks the keys in the core's maps. It is compatible with upstream's
+ * tool (docs/spec/corosync-ipc.md section 5).
  */
 #include <errno.h>
 #include <fcntl.h>

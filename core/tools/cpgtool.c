@@ -35,7 +35,7 @@ struct cpgtool_options {
     const char *delimiter; /* NULL to print a table */
 };
 
-/* Handles, and the groups found so far, for JSON. */
+/* The connections to the core. For JSON output, `groups` collects the groups found so far. */
 struct cpgtool {
     cpg_handle_t cpg;
     corosync_cfg_handle_t cfg;

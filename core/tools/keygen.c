@@ -51,7 +51,7 @@ static bool read_random(const char *path, uint8_t *key, size_t size)
     return got == size;
 }
 
-/* Only the owner can ever read the file, and it always holds a whole key, the old or the new one. */
+/* Replaces the key file atomically. The new file is readable only by its owner from the start. */
 static bool write_key(const char *path, const uint8_t *key, size_t size)
 {
     char *new_path;

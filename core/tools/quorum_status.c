@@ -43,7 +43,10 @@ bool quorum_connect(struct quorum_connection *connection)
 
     error = core_tool_connected("cmap", cmap_initialize(&connection->cmap));
     if (error != CS_OK) {
-        /* pcs takes a node for stopped if this sentence is the whole output. */
+        /*
+         * Keep this wording. pcs concludes that the node is stopped only if this sentence is the whole
+         * output.
+         */
         fputs("Cannot initialize CMAP service\n", stderr);
         terminal_hint("%s", core_tool_meaning(error));
         return false;
@@ -117,7 +120,7 @@ bool quorum_status_read(struct quorum_connection *connection, const struct quoru
     for (size_t i = 0; i < status->member_count; i++) {
         struct quorum_member *member = &status->members[i];
 
-        /* A node that has just left has no votes. */
+        /* The query can fail for a node that has just left. Show that node with no votes. */
         if (votequorum_getinfo(connection->votes, member->node_id, &member->info) != CS_OK)
             member->info = (struct votequorum_info){.node_id = member->node_id};
         read_name(connection, view, member);

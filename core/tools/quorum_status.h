@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What corosync-quorumtool shows: quorum, votes and members as this node sees them, read from the running
- * core, ours or upstream's, through its client libraries; and the same as text (docs/spec/votequorum.md
- * section 9) and as JSON (docs/reference/json.md).
+ * Reads and prints what corosync-quorumtool shows: the quorum, votes and members as this node sees them. It
+ * uses the client libraries, and so works with our core and upstream's. The output is text
+ * (docs/spec/votequorum.md section 9) or JSON (docs/reference/json.md).
  */
 #ifndef QUORATE_CORE_TOOLS_QUORUM_STATUS_H
 #define QUORATE_CORE_TOOLS_QUORUM_STATUS_H
@@ -59,8 +59,9 @@ struct quorum_view {
 bool quorum_connect(struct quorum_connection *connection);
 
 /*
- * Waits for the core's next quorum notification, which after quorum_trackstart with CS_TRACK_CURRENT comes at
- * once, and reads the rest. False: the reason has been printed.
+ * Waits for the core's next quorum notification, and then reads the votes and names. The first notification
+ * comes at once after quorum_trackstart() with CS_TRACK_CURRENT. On failure, prints the reason and returns
+ * false.
  */
 bool quorum_status_read(struct quorum_connection *connection, const struct quorum_view *view,
                         struct quorum_status *status);

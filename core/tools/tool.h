@@ -31,7 +31,9 @@ int core_tool_fail(cs_error_t error, const char *format, ...) __attribute__((for
  */
 cs_error_t core_tool_connected(const char *service, cs_error_t result);
 
-/* Prints bytes: a backslash doubled, what is not printable ASCII as \x0A. */
+/*
+ * Prints bytes with escapes. A backslash is doubled, and anything but printable ASCII is written like \x0A.
+ */
 void core_tool_print_bytes(const void *bytes, size_t size);
 
 /* Prints the object on a line of its own, or indented, and releases it. Returns the exit status. */

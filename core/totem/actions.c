@@ -31,7 +31,7 @@ static struct totem_action *add_action(struct totem *m, enum totem_action_type t
     return action;
 }
 
-/* Keeps what an action points to until the actions are reset. Takes over the reference. */
+/* Keeps a datagram alive until the actions are reset. Takes over the caller's reference. */
 static void hold(struct totem *m, struct datagram *datagram)
 {
     datagram_queue_push(&m->out->held, datagram);

@@ -13,8 +13,8 @@ struct assembly {
     uint32_t node_id;
     /* The fragment number that the sender's next frame should continue, or 0 if no message is unfinished. */
     uint8_t fragment;
-    bool beginning_lost;      /* the unfinished message is incomplete, so its pieces are dropped */
-    struct datagram *partial; /* the part received so far; NULL: nothing yet */
+    bool beginning_lost;      /* part of the unfinished message was lost, so the rest is dropped */
+    struct datagram *partial; /* the part received so far, or NULL */
     size_t capacity;          /* the bytes allocated for `partial`; partial->size are used */
 };
 
@@ -81,7 +81,7 @@ static struct assembly *find_or_insert(struct assembly_table *table, uint32_t no
     return insert(table, low, node_id);
 }
 
-/* Appends a piece. A message that outgrows the maximum size is dropped, like one without a beginning. */
+/* Appends a piece to the unfinished message. If the message grows beyond TOTEM_MESSAGE_MAX, it is dropped. */
 static void append_piece(struct assembly *assembly, const uint8_t *piece, size_t size)
 {
     size_t filled = assembly->partial != NULL ? assembly->partial->size : 0;

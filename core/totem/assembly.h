@@ -6,7 +6,7 @@
  * earlier incomplete message.
  *
  * A node that joins a ring may miss the first fragments of a message. That message is dropped, and all others
- * are delivered. Upstream's daemon may drop the following ones too.
+ * are delivered. Upstream's daemon may drop the following messages too.
  */
 #ifndef QUORATE_CORE_TOTEM_ASSEMBLY_H
 #define QUORATE_CORE_TOTEM_ASSEMBLY_H

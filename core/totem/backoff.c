@@ -3,9 +3,9 @@
  * Handles a network with broken paths when some nodes, usually upstream's, send no survey reports. parting.c
  * then cannot choose which nodes stay together, so the membership protocol does. If attempts to merge keep
  * failing, the next one is put off, for longer each time:
- *  - a ring with the majority that keeps leaving out an audible node ignores that node;
- *  - a node that the majority keeps leaving out withdraws: it ignores the majority and sends nothing but
- *    reports, because upstream nodes would answer.
+ *  - if a majority ring keeps forming without a node that it can hear, it ignores that node;
+ *  - if a node keeps being left out by the majority, it withdraws. It ignores the majority, and sends nothing
+ *    but survey reports, because upstream nodes would react to anything else.
  *
  * Both end early if the majority gathers for another reason, or if a path comes back. As in parting.c, the
  * membership protocol sees nothing but lost datagrams.
@@ -84,7 +84,7 @@ void backoff_on_ring(struct totem *m, bool is_same)
                  left_out, left_out);
 }
 
-/* A majority is about to form a ring without this node. */
+/* Records that a majority is about to form a ring without this node. If that keeps happening, withdraws. */
 static void on_excluded(struct totem *m, uint64_t ring_seq)
 {
     struct backoff *b = &m->backoff;
@@ -141,8 +141,9 @@ bool backoff_is_silent(const struct totem *m)
 }
 
 /*
- * A node that has just been left out synchronises before it answers the majority again. Otherwise its clients
- * might not learn that it has lost quorum until the next attempt has failed, too.
+ * Returns whether this node has just been excluded, and is still synchronising its own ring. It ignores the
+ * majority meanwhile. Otherwise its clients might not learn of the lost quorum until the next attempt to
+ * merge has failed too.
  */
 static bool is_telling_clients(const struct totem *m)
 {

@@ -13,8 +13,8 @@
 #include "core/totem/machine.h"
 
 /*
- * Our nodes take turns to accuse. Each turn, this fraction of the consensus timeout, must be longer than a
- * datagram's transit time.
+ * Our nodes take turns to accuse a silent member. A turn lasts the consensus timeout divided by this number,
+ * and must be longer than a datagram's transit time.
  */
 #define TURNS_PER_TIMEOUT 64
 
@@ -145,9 +145,9 @@ static bool is_upstream_non_member(const struct totem *m, uint32_t node_id)
 }
 
 /*
- * Two upstream nodes outside the ring can accuse each other in return for ever, even on a healthy network,
- * and neither agrees with this node meanwhile. If the higher id goes, the lower one joins the ring, which
- * ends the feud.
+ * Returns whether the sender accuses another upstream node that has a lower ID, while both are outside our
+ * ring. Two such nodes can accuse each other for ever, even on a healthy network, and neither agrees with us
+ * meanwhile. Expelling the node with the higher ID ends that, and lets the other join the ring.
  */
 static bool is_in_a_feud(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
@@ -164,8 +164,8 @@ static bool is_in_a_feud(const struct totem *m, uint32_t sender, const struct to
 }
 
 /*
- * Whether an upstream node is present besides the accuser and the accused. Such a node believes whichever of
- * the two it hears first.
+ * Returns whether an upstream node is present besides the accuser and the accused. Such a node believes
+ * whichever of the two it hears first.
  */
 static bool has_third_upstream(const struct totem *m)
 {
@@ -197,7 +197,10 @@ enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct t
     return 2 * believers.count > m->members.count ? BLAME_ME : BLAME_SENDER;
 }
 
-/* Taking turns does not delay the expulsion of a dead node, because upstream members do not wait. */
+/*
+ * In a ring with upstream nodes, this node waits for its turn before it accuses. That does not delay the
+ * expulsion of a dead node, because upstream members accuse without waiting.
+ */
 enum blamed blame_on_timeout(struct totem *m)
 {
     struct blame *b = &m->blame;
@@ -213,16 +216,20 @@ enum blamed blame_on_timeout(struct totem *m)
         return BLAME_ACCUSED;
     if (b->wait == WAIT_WITNESS)
         return BLAME_ME;
-    /* If the member has died since the witness heard it, the witness says so within this time. */
+    /*
+     * Before leaving, wait once more. If the missing member has died since the witness last heard it, the
+     * witness will accuse it within this time.
+     */
     b->wait = WAIT_WITNESS;
     timer_arm(m, TIMER_CONSENSUS, m->settings.token_ms + m->settings.consensus_ms / 4);
     return BLAME_NOBODY;
 }
 
 /*
- * Upstream nodes neither take turns nor retreat. So if one accuses a member that has answered here, that
- * member gets a moment to speak first, provided that it is ours or has the lower id. Ids do not count
- * beside a third upstream node: taking another side than that one would split the rest.
+ * Upstream nodes neither take turns to accuse nor leave voluntarily. So if an upstream node accuses a member
+ * that has answered us, we give the accused a moment to speak first. We do so if the accused runs our core,
+ * or has a lower ID than the accuser. The rule about IDs does not apply if a third upstream node is present,
+ * because we could end up on a different side than that node.
  */
 bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The commit token goes around the candidates twice: on the first pass each node enters what it has received
- * in its old ring, on the second each reads all entries (docs/spec/totem-protocol.md section 8).
+ * Handles the commit token, which goes around the candidates twice (docs/spec/totem-protocol.md section 8).
+ * On the first pass, each node records what it has received in its old ring. On the second pass, each node
+ * reads all entries.
  */
 #include <assert.h>
 #include <string.h>
 
 #include "core/totem/machine.h"
 
-/* The state of the old ring is kept until a new one is complete, however many attempts that takes. */
+/*
+ * Saves the state of the old ring, unless that is already done. It is kept until a new ring is complete,
+ * however many attempts that takes.
+ */
 static void save_old_ring(struct totem *m)
 {
     if (m->saved)

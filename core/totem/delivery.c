@@ -75,7 +75,10 @@ void delivery_frame(struct totem *m, struct datagram *mcast)
 {
     struct delivery *added;
 
-    /* Unfinished messages are freed when their sender leaves the ring, so it must be a member. */
+    /*
+     * Drop frames from non-members. An unfinished message is freed when its sender leaves the ring, so a
+     * non-member's would never be freed.
+     */
     if (!totem_nodes_has(&m->members, totem_node_of(mcast->bytes)))
         return;
     if (m->deliveries == NULL && !m->delivery_paused) {

@@ -2,8 +2,8 @@
 #include "core/totem/machine.h"
 
 /*
- * This uses wrapping 32-bit arithmetic, like the other nodes: if more was sent in a rotation than the window
- * allows, the difference is huge and only max_messages limits.
+ * The arithmetic deliberately wraps at 32 bits, as on upstream nodes. If a rotation has exceeded window_size,
+ * `window` becomes huge and no longer limits anything.
  */
 uint32_t flow_allowance(const struct totem_settings *settings, uint32_t fcc, uint32_t backlog,
                         uint32_t backlog_now, uint32_t backlog_last)
@@ -26,7 +26,7 @@ uint32_t flow_allowance(const struct totem_settings *settings, uint32_t fcc, uin
 uint32_t flow_window_guard(const struct totem_settings *settings, uint32_t shares, uint32_t released,
                            uint32_t seq, uint32_t allowed)
 {
-    /* A smaller share of the store than this would slow the ring down. */
+    /* Allow at least this much of the store, because less would slow the ring down. */
     uint64_t least = 4 * (uint64_t)settings->window_size + settings->max_messages;
     uint32_t share = TOTEM_WINDOW / shares, safe;
 

@@ -25,10 +25,11 @@ struct totem_part {
 
 struct totem_frame {
     enum totem_order order;
-    uint8_t fragmented; /* 0: the last item is complete; else it continues in this sender's next frame */
+    /* Non-zero if the last item continues in the sender's next frame. */
+    uint8_t fragmented;
     /*
-     * If the first item continues a message, the value of `fragmented` in the sender's previous frame. Else
-     * 0.
+     * If the first item continues a message, this equals `fragmented` in the sender's previous frame.
+     * Otherwise it is 0.
      */
     uint8_t continuation;
     uint16_t item_count;
@@ -46,7 +47,7 @@ uint16_t totem_frame_item_size(const struct totem_frame *frame, uint16_t index);
 /* Writes a frame's header. Its version and type are zero. */
 void totem_frame_encode_header(uint8_t *out, uint8_t fragmented, uint8_t continuation, uint16_t item_count);
 
-/* The groups a message is for, and what follows them. */
+/* The groups that a message is addressed to, and the message's body. */
 struct totem_groups {
     enum totem_order order;
     uint16_t count;

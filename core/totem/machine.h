@@ -19,16 +19,16 @@
 #define RING_SEQ_INCREMENT 4
 
 /*
- * Every ring has a higher number than those before it, so a damaged number must leave room above
- * it. Any number up to RING_SEQ_FREE is believed: an upstream node in the ring believes it as well, and this
- * node has to follow. Beyond that, one message raises the number by at most RING_SEQ_STEP, so it would
- * take 2^40 messages to use up the rest.
+ * Limits on the ring numbers that we accept. Ring numbers must keep rising, so a damaged number must not use
+ * up their range. We accept any number up to RING_SEQ_FREE, because upstream nodes in the ring accept it too,
+ * and we have to follow them. Beyond that, one message raises the number by at most RING_SEQ_STEP, so it
+ * would take 2^40 messages to use up the rest.
  */
 #define RING_SEQ_FREE (UINT64_MAX - (UINT64_C(1) << 56))
 #define RING_SEQ_STEP (UINT64_C(1) << 16)
 /*
- * The highest number that a node accepts from its own file. Other nodes follow it there after 1024 JOINs,
- * within a minute.
+ * The highest ring number that a node accepts from its own file. The other nodes accept such a number after
+ * at most 1024 JOINs, which by default take less than a minute.
  */
 #define RING_SEQ_STORED_MAX (RING_SEQ_FREE + 1024 * RING_SEQ_STEP)
 
@@ -48,8 +48,10 @@ enum timer {
     TIMER_COUNT
 };
 
-/* What is remembered about a node that has been heard. The table can be full; a node that is not in it is
- * treated as the upstream daemon treats all nodes (membership.c). */
+/*
+ * What we remember about a node that we have heard. If the table is full, further nodes get only the rules of
+ * upstream's protocol, without our additions (membership.c).
+ */
 struct heard {
     uint32_t node_id;
     uint64_t ring_seq; /* the ring number in the node's latest datagram */
@@ -75,7 +77,7 @@ struct backoff {
     uint64_t excluded_ms;
 };
 
-/* What TIMER_CONSENSUS is running for. */
+/* What the node is waiting for while TIMER_CONSENSUS runs. */
 enum blame_wait { WAIT_CONSENSUS, WAIT_TURN, WAIT_WITNESS };
 
 /* The state of blame.c, which decides which node is expelled if members accuse each other. */
@@ -108,11 +110,11 @@ struct totem {
     uint64_t now_ms;
     uint32_t random;
     struct totem_actions *out;
-    struct datagram_queue loopback; /* sent to this node itself, not handled yet */
+    struct datagram_queue loopback; /* datagrams to ourselves that are not handled yet */
     struct totem_message received;  /* scratch space; too large for the call stack */
     struct totem_message sending;
 
-    uint64_t deadlines_ms[TIMER_COUNT]; /* TOTEM_NEVER: not armed */
+    uint64_t deadlines_ms[TIMER_COUNT]; /* TOTEM_NEVER if the timer is not armed */
     uint64_t awake_ms;                  /* when the watchdog last ran */
 
     /* ---- rings ---- */
@@ -156,7 +158,10 @@ struct totem {
     uint32_t aru;
     uint32_t high_seq;
     uint32_t high_delivered;
-    /* old_aru and old_high hold old_ring's aru and high_seq. Only resent messages advance them. */
+    /*
+     * Whether old_aru and old_high are valid. They hold old_ring's aru and high_seq, and only resent messages
+     * advance them.
+     */
     bool saved;
     uint32_t old_aru;
     uint32_t old_high;
@@ -213,7 +218,7 @@ struct totem {
 
 /* Sends a datagram to `target`, or to all other nodes if that is 0. The action takes its own reference. */
 void act_send(struct totem *m, uint32_t target, struct datagram *datagram);
-/* Encodes m->sending, whose header.type and u are filled in. */
+/* Encodes m->sending into a new datagram. The caller must have filled in header.type and `u`. */
 struct datagram *act_encode(struct totem *m, uint32_t node_id, uint32_t target);
 /* Encodes m->sending, and sends it to all other nodes. With `to_myself`, this node receives it too. */
 void act_multicast(struct totem *m, uint32_t node_id, bool to_myself);
@@ -269,7 +274,7 @@ void membership_on_ring(struct totem *m);
 
 enum blamed { BLAME_NOBODY, BLAME_ACCUSED, BLAME_SENDER, BLAME_ME };
 
-/* A member that answers later than this after the ring broke is a latecomer. */
+/* Returns how soon after the ring broke a member must answer to count as punctual. */
 uint32_t blame_punctual_ms(const struct totem *m);
 /* Resets the state for a new attempt to form a ring. Call it before entering GATHER, from any state. */
 void blame_on_gather(struct totem *m);
@@ -284,7 +289,7 @@ enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct t
  * means that the timer has been armed again.
  */
 enum blamed blame_on_timeout(struct totem *m);
-/* Is this node waiting for the first JOIN of a member? */
+/* Returns whether this node is still waiting for some member's first JOIN. */
 bool blame_misses_member(const struct totem *m);
 
 /* ---- survey.c: who hears whom ---- */
@@ -298,7 +303,7 @@ void survey_on_activity(struct totem *m, uint32_t node_id, bool is_join);
 /* Handles another node's report, which must have at least one row. */
 void survey_on_report(struct totem *m, const struct totem_report *report, uint64_t ring_seq);
 void survey_on_timer(struct totem *m);
-/* Returns the set that contains only this node, or the empty set if the survey does not know the node. */
+/* Returns the set that contains only `node_id`, or the empty set if the survey does not know that node. */
 survey_set survey_find(const struct survey *s, uint32_t node_id);
 
 /* ---- parting.c: which nodes to ignore, if all report ---- */
@@ -309,13 +314,19 @@ void parting_on_tick(struct totem *m);
  * nodes failed.
  */
 void parting_on_giving_up(struct totem *m);
-/* Calls parting_on_giving_up() if a JOIN accuses a node that reports. Call it before handling the JOIN. */
+/*
+ * Calls parting_on_giving_up() if a JOIN accuses a node that takes part in the survey. Call it before
+ * handling the JOIN.
+ */
 void parting_on_join(struct totem *m, const struct totem_join *join);
 bool parting_ignores(const struct totem *m, uint32_t node_id);
 
 /* ---- backoff.c: which nodes to ignore, if some do not report ---- */
 
-/* Counts a new ring that leaves out a node that we hear. `is_same`: the members have not changed. */
+/*
+ * Checks whether a new ring leaves out a node that we can hear, and starts a backoff if that keeps happening.
+ * Pass `is_same` if the members have not changed.
+ */
 void backoff_on_ring(struct totem *m, bool is_same);
 /* Checks whether a JOIN shows that a majority excludes this node. Call it before handling the JOIN. */
 void backoff_on_join(struct totem *m, const struct totem_join *join, const struct totem_nodes *proc,
@@ -343,7 +354,7 @@ void recovery_enter(struct totem *m, struct totem_commit *commit);
 void recovery_release(struct totem *m, uint32_t seq);
 /* Advances the recovery at the end of a token's visit. This may complete the new ring. */
 void recovery_on_visit(struct totem *m, struct totem_token *token);
-/* Back to GATHER: restores the sequence numbers of the old ring. */
+/* Restores the old ring's sequence numbers. Call it when going from RECOVERY back to GATHER. */
 void recovery_abandon(struct totem *m);
 
 /* ---- token.c ---- */
@@ -367,7 +378,10 @@ void token_cancel_hold(struct totem *m);
 void token_on_reachable(struct totem *m);
 void token_on_reminder(struct totem *m);
 void token_on_merge_timer(struct totem *m);
-/* Keeps the token for resending; `forward`: also sends it to the target now. Takes over the reference. */
+/*
+ * Keeps the token for retransmission, and takes over the caller's reference. With `forward`, also sends it to
+ * the next node now.
+ */
 void token_pass(struct totem *m, struct datagram *token, bool forward);
 
 /* ---- token_delay.c ---- */
@@ -376,8 +390,8 @@ void token_pass(struct totem *m, struct datagram *token, bool forward);
 bool token_delay_before_visit(struct totem *m, const struct totem_token *token);
 /*
  * Decides whether to keep the token for a client's next message, and returns true if so. Call it at the end
- * of a visit, if no other node has sent since the previous visit. `sent` datagrams were sent in this visit,
- * and `allowed` more may be.
+ * of a visit, if no other node has sent since the previous visit. `sent` is the number of datagrams sent in
+ * this visit, and `allowed` is how many more may be sent.
  */
 bool token_delay_after_visit(struct totem *m, const struct totem_token *token, uint32_t sent,
                              uint32_t allowed);

@@ -70,7 +70,7 @@ void membership_on_join_timer(struct totem *m)
     timer_arm(m, TIMER_JOIN, m->settings.join_ms);
 }
 
-/* Do all live candidates agree with our lists? */
+/* Returns whether all candidates that have not failed agree with our lists. */
 static bool have_consensus(const struct totem *m)
 {
     for (uint32_t i = 0; i < m->proc.count; i++) {
@@ -91,7 +91,7 @@ static uint32_t lowest_candidate(const struct totem *m)
     return 0;
 }
 
-/* Finds or adds the record of a node. NULL: the table is full. */
+/* Finds or adds the record of a node. Returns NULL if the table is full. */
 static struct heard *heard_of(struct totem *m, uint32_t node_id)
 {
     for (uint32_t i = 0; i < m->heard_count; i++) {
@@ -115,7 +115,7 @@ static void give_up(struct totem *m, uint32_t node_id)
         heard->given_up_seq = heard->ring_seq;
 }
 
-/* Declares the candidates failed that have not agreed with our lists. */
+/* Marks every candidate that has not agreed with our lists as failed. */
 static void give_up_silent(struct totem *m)
 {
     struct totem_nodes silent;
@@ -149,7 +149,8 @@ void membership_on_retreat_timer(struct totem *m)
             give_up(m, m->proc.ids[i]);
     }
     /*
-     * A JOIN with the next ring's number also reaches nodes that already wait for that ring's commit token.
+     * Also send a JOIN with the next ring's number. Nodes that already wait for that ring's commit token
+     * would ignore a JOIN with an older number.
      */
     if (m->blame.wait == WAIT_WITNESS)
         send_join(m, m->ring_seq_max + RING_SEQ_INCREMENT);
@@ -168,7 +169,10 @@ void membership_on_consensus_timer(struct totem *m)
     m->counters.consensus_timeouts++;
     parting_on_giving_up(m);
     if (have_consensus(m)) {
-        /* All nodes agree, but the lowest node has not sent the commit token. */
+        /*
+         * All nodes agree, but the commit token has not arrived. Forget the agreement, and wait one token
+         * timeout for the nodes to confirm it again.
+         */
         totem_nodes_set_one(&m->consensus, m->me);
         timer_arm(m, TIMER_TOKEN_LOSS, m->settings.token_ms);
         return;
@@ -216,8 +220,9 @@ void membership_on_token_lost(struct totem *m, const char *how, uint32_t timeout
 }
 
 /*
- * Records that the sender's lists equal ours, perhaps because we have just learnt them from it. (The upstream
- * daemon forgets this agreement when the JOIN makes it gather, and waits for the next one.).
+ * Records that the sender's lists equal ours, and creates the commit token if that completes the consensus
+ * and it is our turn to do so. The agreement counts even if we have only just learnt the lists from this
+ * JOIN. (Upstream's daemon waits for the next JOIN in that case.)
  */
 static void agree(struct totem *m, bool is_leave, uint32_t sender)
 {
@@ -242,10 +247,11 @@ static void give_up_all(struct totem *m, const struct totem_nodes *nodes)
 }
 
 /*
- * Beyond docs/spec/totem-protocol.md section 7.2: if a foreign node has given up a node that this one had
- * also given up and not heard since, there is no need to wait for it again. Otherwise nodes that know the
- * same dead ones, but whose timers are out of step, would give them up at different times, and separate and
- * merge over and over.
+ * Handles the failed list of a node outside our ring. If it names a node that we declared failed earlier and
+ * have not heard since, we declare that node failed again without waiting.
+ *
+ * This goes beyond docs/spec/totem-protocol.md section 7.2. Without it, nodes whose timers are out of step
+ * would give up on the same dead node at different times, and would separate and merge over and over.
  */
 static void give_up_again(struct totem *m, const struct totem_nodes *failed)
 {
@@ -296,11 +302,15 @@ static void learn(struct totem *m, uint32_t sender, const struct totem_nodes *pr
 }
 
 /*
- * Did the node send this before the last ring that we recently formed together? Then it is out of date, above
- * all its list of failed nodes. Only a ring that was really formed counts, not what a datagram claims: after
- * a wrong high number, the node's own JOINs would look old. A node may lose its count of rings, so this node
- * forgets the ring a token timeout after it has completed the next one. By then its services have left the
- * ring too. Any sooner, delayed JOINs could keep it gathering, and quorate, while the others go on.
+ * Returns whether the node sent this datagram before the last ring that we formed together. If so, the
+ * datagram is out of date, especially its list of failed nodes.
+ *
+ * We compare with a ring that was really formed, not with a number that some datagram claimed. Otherwise one
+ * wrong, high number would make all later JOINs of that node look old.
+ *
+ * A node may lose its stored ring number, so we forget the shared ring one token timeout after we have
+ * completed the next ring. By then our services have left the shared ring too. If we forgot it sooner,
+ * delayed JOINs could keep us gathering, and quorate, while the others go on without us.
  */
 static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
 {
@@ -319,7 +329,10 @@ static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
     return false;
 }
 
-/* Has a member yet to agree? It may be healthy, and waiting for a commit token that was dropped. */
+/*
+ * Returns whether some member has not agreed yet. Such a member may be healthy, and only waiting for a commit
+ * token that was dropped.
+ */
 static bool awaits_member(const struct totem *m)
 {
     struct totem_nodes awaited;
@@ -329,11 +342,12 @@ static bool awaits_member(const struct totem *m)
 }
 
 /*
- * Beyond docs/spec/totem-protocol.md section 7.3: a node that this one has given up has been in a ring since,
- * is gathering again and would accept this node. The present attempt, which excludes it, is pointless: it is
- * cut short, so that this node gathers again while the other one still does. Otherwise nodes whose timers are
- * out of step would give each other up in turn, each in the second half of its attempt, when the other one
- * begins its own.
+ * Shortens the consensus timeout if our attempt excludes a node that has come back. That node must have been
+ * in a ring since we declared it failed, and must now be gathering and willing to accept us. We end our
+ * pointless attempt early, so that we gather again while the other node still does.
+ *
+ * This goes beyond docs/spec/totem-protocol.md section 7.3. Without it, two nodes whose timers are out of
+ * step would keep declaring each other failed in turn.
  */
 static void hurry_if_useless(struct totem *m, const struct totem_join *join, const struct totem_nodes *proc,
                              const struct totem_nodes *failed)
@@ -350,8 +364,9 @@ static void hurry_if_useless(struct totem *m, const struct totem_join *join, con
 }
 
 /*
- * Beyond docs/spec/totem-protocol.md section 7.1: has a node that the commit token has yet to pass changed
- * its mind? Its lists only grow, so it will drop that token, and waiting for the token timeout is pointless.
+ * Returns whether the sender now wants other members than the commit token has, and the token has not reached
+ * it yet. The sender's lists only grow, so it will drop that token, and we need not wait for the token
+ * timeout. This goes beyond docs/spec/totem-protocol.md section 7.1.
  */
 static bool dooms_commit(const struct totem *m, uint32_t sender, const struct totem_nodes *proc,
                          const struct totem_nodes *failed)
@@ -364,17 +379,18 @@ static bool dooms_commit(const struct totem *m, uint32_t sender, const struct to
 }
 
 /*
- * This is not in the specification. Non-members that have declared this node failed are about to form a ring
- * without it, and will merge with it afterwards. Giving them up in return, as the upstream daemon does,
- * would delay that until the next timeout, and nodes whose timers run in step would separate and merge over
- * and over.
+ * Returns whether a non-member has declared this node failed. We ignore its lists, because it is about to
+ * form a ring without us, and will merge with us afterwards.
+ *
+ * This is not in the specification. Upstream's daemon declares the sender failed in return. That delays the
+ * merge until the next timeout, and nodes whose timers run in step separate and merge over and over.
  */
 static bool is_hostile_non_member(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
     return totem_nodes_has(failed, m->me) && !totem_nodes_has(&m->members, sender);
 }
 
-/* Is this JOIN relevant in the present state? (docs/spec/totem-protocol.md section 7.1) */
+/* Returns whether this JOIN is relevant in the present state (docs/spec/totem-protocol.md section 7.1). */
 static bool concerns_me(const struct totem *m, const struct totem_join *join, const struct totem_nodes *proc,
                         const struct totem_nodes *failed)
 {
@@ -435,7 +451,10 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
     if (is_leave && totem_nodes_has(&m->members, join->system_from))
         totem_nodes_add(&m->leavers, join->system_from);
     if (!concerns_me(m, join, &proc, &failed)) {
-        /* The commit token can be faster than a member's first JOIN. */
+        /*
+         * Still count the JOIN as an answer, because the commit token can arrive before a member's first
+         * JOIN.
+         */
         if (m->state == TOTEM_COMMITTING)
             blame_on_answer(m, join->system_from);
         return;
@@ -518,7 +537,9 @@ void membership_leave(struct totem *m)
     join->failed_count = m->failed.count + 1;
     memcpy(join->proc, m->proc.ids, m->proc.count * sizeof(join->proc[0]));
     memcpy(join->failed, m->failed.ids, m->failed.count * sizeof(join->failed[0]));
-    /* Receivers take the last entry in the failed list for the node that leaves. */
+    /*
+     * Put our own ID last, because receivers treat the last entry of the failed list as the node that leaves.
+     */
     join->failed[m->failed.count] = m->me;
     act_multicast(m, 0, false);
     m->state = TOTEM_LEFT;

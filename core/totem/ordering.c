@@ -10,7 +10,10 @@ void ordering_deliver(struct totem *m)
 
     while ((mcast = store_get(m->regular, m->high_delivered + 1)) != NULL) {
         m->high_delivered++;
-        /* Messages that were resent to recover an old ring have been delivered as part of that ring. */
+        /*
+         * Skip messages that were resent during recovery, because they were delivered as part of the old
+         * ring.
+         */
         if (totem_encapsulation_of(mcast->bytes) == TOTEM_PLAIN)
             delivery_frame(m, mcast);
     }

@@ -37,10 +37,12 @@ void packing_flush(struct packing *packing, struct datagram_queue *queue);
 void packing_keep(struct datagram_queue *sent, struct datagram *datagram);
 
 /*
- * Called when nodes join the ring. If the queue begins with the rest of a message whose beginning they did
- * not receive, the whole message is sent again, so that all members deliver it. Two frames come first that
- * make present members drop the beginning: an upstream receiver does so until it has dropped a continuation
- * frame and then one that only contains the end of a message (docs/spec/totem-wire.md section 6.3).
+ * Queues a partly sent message again from its start. Call it when nodes join the ring, because they have
+ * missed the beginning, and all members must deliver the message.
+ *
+ * Two dummy frames go first, which make the existing members discard the part that they have. It takes two,
+ * because an upstream receiver keeps discarding until it has dropped a continuation frame, and then a frame
+ * with only the end of a message (docs/spec/totem-wire.md section 6.3).
  */
 void packing_begin_again(const struct packing *packing, struct datagram_queue *queue,
                          struct datagram_queue *sent);

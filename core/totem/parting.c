@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Turns a half-deaf network, where only some nodes hear each other and Totem forms rings for ever, into a
- * clean partition. From the survey all nodes compute the same groups: the largest one in which all hear each
- * other (a maximum clique), then the largest of the rest, and so on. Each node ignores those outside its
- * group.
+ * clean partition. From the survey all nodes compute the same groups: first the largest group whose nodes all
+ * hear each other (a maximum clique), then the largest such group among the rest, and so on. Each node
+ * ignores the nodes outside its group.
  *
  * Ignoring is all that happens here. To the membership protocol it looks like lost datagrams: no timeout is
  * cut short, so its safety does not depend on this file.
@@ -29,7 +29,7 @@ static int first_of(survey_set set)
     return __builtin_ctz(set);
 }
 
-/* Returns the index of the node with the lowest id; the set is not empty. */
+/* Returns the index of the node with the lowest ID. The set must not be empty. */
 static int lowest_of(const struct survey *s, survey_set set)
 {
     int lowest = first_of(set);
@@ -72,7 +72,8 @@ static int cohesion(const struct survey *s, survey_set group)
 }
 
 /*
- * Compares two different groups. Size wins first, then fewer changes to the existing rings, then lower IDs.
+ * Returns whether `group` is better than `than`, which must differ from it. The larger group wins. Ties go to
+ * the group that changes the existing rings least, and then to the group with the lowest differing ID.
  */
 static bool is_better(const struct survey *s, survey_set group, survey_set than)
 {
@@ -119,7 +120,10 @@ static survey_set own_group(const struct survey *s)
     for (survey_set rest = s->live; !(search.best & SURVEY_ME); rest &= ~search.best) {
         search.best = 0;
         search_within(&search, rest);
-        /* If large datagrams pass almost nowhere, parting would only take quorum from everybody. */
+        /*
+         * If large datagrams get through almost nowhere, keep all nodes together. Splitting them up would
+         * only cost all of them quorum.
+         */
         if ((s->flags & TOTEM_ROW_STALLED) && rest == s->live && 2 * size_of(search.best) < size_of(rest))
             return s->live;
     }
@@ -128,7 +132,7 @@ static survey_set own_group(const struct survey *s)
 
 /* ---- when to part ---- */
 
-/* Are two nodes in conflict that both count each other as members? */
+/* Returns whether there is a broken path between two nodes that both count each other as members. */
 static bool is_a_ring_broken(const struct survey *s)
 {
     for (survey_set rest = s->live; rest != 0; rest &= rest - 1) {
@@ -186,8 +190,9 @@ static void part(struct totem *m)
 }
 
 /*
- * Returns the nodes that we hear but that send no reports, because they hear no node that asks for them. A
- * node whose other traffic stopped along with its reports is simply gone, and is not newly ignored.
+ * Returns the nodes that we hear, but that send no reports because they do not hear anyone ask for them. If a
+ * node's other traffic stopped together with its reports, the node is simply gone. It is then included only
+ * if we already ignore it.
  */
 static survey_set unreachable(const struct totem *m)
 {
@@ -221,12 +226,21 @@ void parting_on_tick(struct totem *m)
 void parting_on_giving_up(struct totem *m)
 {
     const struct survey *s = &m->survey;
-    /* A node that leaves is given up at once, perhaps while the survey still shows an earlier fault. */
+    /*
+     * Act only after gathering for a while. A node that leaves cleanly is declared failed at once, when the
+     * survey may still show an earlier problem.
+     */
     const bool has_waited =
         m->state != TOTEM_OPERATIONAL && m->now_ms - m->gather_ms >= m->settings.consensus_ms / 2;
-    /* The links of a latecomer may still be coming up, so blame.c decides, not the survey. */
+    /*
+     * If a node has appeared only recently, its links may still be coming up. Leave the decision to blame.c
+     * then.
+     */
     const bool has_latecomer = m->now_ms - s->grown_ms < m->settings.consensus_ms - blame_punctual_ms(m);
-    /* Upstream members that wait for a commit token send too few JOINs for the survey to recognise them. */
+    /*
+     * A member without reports may be an upstream node, so do not act then. While upstream nodes wait for a
+     * commit token, they send too few JOINs for the survey to recognise them.
+     */
     const bool has_upstream = (s->others & ~s->live & s->nodes[0].members) != 0;
 
     if (has_waited && !has_upstream && !has_latecomer && s->stable_ticks >= STABLE_TICKS &&

@@ -36,7 +36,8 @@ static void queue_again(struct totem *m, const struct datagram *old)
     struct datagram *datagram;
 
     /*
-     * If the original sender has a larger netmtu, a second header may make the datagram too large to receive.
+     * Skip a message that would be too large to receive with a second header. That can happen if its sender
+     * has a larger netmtu.
      */
     if (old->size + TOTEM_MCAST_SIZE > TOTEM_DATAGRAM_MAX)
         return;
@@ -240,7 +241,7 @@ static void complete(struct totem *m)
     m->counters.gathers_in_a_row = 0;
 }
 
-/* The flag in the token says whether any node has more to resend. */
+/* Updates the token's retrans_flag, which says whether any node still has messages to resend. */
 static void update_flag(struct totem *m, struct totem_token *token)
 {
     if (m->recovery_queue.count > 0) {

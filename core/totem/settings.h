@@ -13,17 +13,23 @@
 #include "common/base/err.h"
 
 #define TOTEM_NETMTU_MAX 65536
-/* Upstream's default is the maximum. Fewer fragments per datagram are safer with libknet 1.25. */
+/*
+ * The default netmtu with knet. Upstream's default is TOTEM_NETMTU_MAX, but libknet 1.25 is safer with fewer
+ * fragments per datagram.
+ */
 #define TOTEM_NETMTU_KNET 4096
 #define TOTEM_NETMTU_UDP 1500
-/* This limit is ours. Below it, headers and group lists would leave no room for data. */
+/*
+ * The smallest netmtu that we accept; upstream has no such limit. Below it, headers and group lists would
+ * leave no room for data.
+ */
 #define TOTEM_NETMTU_MIN 512
 
 #define TOTEM_COMPRESSION_MODEL_SIZE 64
 
 struct totem_settings {
     uint32_t token_ms;              /* includes token_coefficient for each node beyond two */
-    uint32_t token_warning_percent; /* a percentage of token_ms; 0: no warnings */
+    uint32_t token_warning_percent; /* a percentage of token_ms; 0 disables the warnings */
     uint32_t token_retransmit_ms;
     uint32_t token_retransmits_before_loss_const;
     uint32_t hold_ms;
@@ -38,15 +44,15 @@ struct totem_settings {
     uint32_t miss_count_const;           /* in visits of the token */
     uint32_t window_size;                /* messages per rotation */
     uint32_t max_messages;               /* messages per visit */
-    uint32_t heartbeat_failures_allowed; /* 0: off */
+    uint32_t heartbeat_failures_allowed; /* 0 disables the heartbeat */
     bool cancel_token_hold_on_retransmit;
     uint32_t netmtu; /* largest datagram; fixed while the daemon runs */
 
     /* Only the transport uses the remaining settings. */
     bool block_unlisted_ips;
     uint32_t knet_pmtud_interval_s;
-    uint32_t knet_mtu;                   /* 0: discovered automatically */
-    uint32_t knet_compression_threshold; /* bytes; 0: knet's default */
+    uint32_t knet_mtu;                   /* 0 means automatic discovery */
+    uint32_t knet_compression_threshold; /* in bytes; 0 selects knet's default */
     int32_t knet_compression_level;
     char knet_compression_model[TOTEM_COMPRESSION_MODEL_SIZE]; /* "none" or a plugin's name */
 };

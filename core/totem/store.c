@@ -19,7 +19,7 @@ void store_free(struct store *store)
     free(store);
 }
 
-/* Only slots in use are touched: an idle ring never needs most of the pages. */
+/* Clears only the slots in use, so that an idle ring never touches most of the store's memory pages. */
 void store_clear(struct store *store)
 {
     store_release(store, store->highest);

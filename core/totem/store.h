@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Holds up to TOTEM_WINDOW messages of one ring by sequence number, starting after the newest one that all
- * nodes have ("released"). For each number it also counts how often the message was found missing: by this
- * node until it arrives, and by other nodes afterwards. No I/O.
+ * Holds up to TOTEM_WINDOW messages of one ring, by sequence number. Messages that all nodes have received
+ * are freed ("released"), and the window starts after them. No I/O.
+ *
+ * The store also has a counter for each number. Until the message arrives, it counts how often this node
+ * found it missing. After that, it counts how often this node resent it.
  */
 #ifndef QUORATE_CORE_TOTEM_STORE_H
 #define QUORATE_CORE_TOTEM_STORE_H

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Finds out who hears whom, as link-state routing does. While some node has a problem, all send a report
- * every tick: a row that says whose reports they receive, and the rows they have from others. So nodes that
- * are connected at all have the same picture. A row expires within a fraction of the consensus timeout.
+ * Finds out who hears whom, as link-state routing does. While some node has a problem, every node sends a
+ * report at each tick. The report has a row that says whose reports the sender receives, followed by the rows
+ * that it has from other nodes. So all nodes that are connected, even indirectly, have the same picture. A
+ * row expires within a fraction of the consensus timeout.
  *
- * A survey only observes. A healthy ring runs none.
+ * A survey only observes. A healthy ring runs no survey.
  */
 #include "core/totem/machine.h"
 
@@ -15,7 +16,7 @@
 #define HEARD_TICKS 5
 /* The lifetime of a row; each hop takes up to one tick. */
 #define ROW_TICKS 6
-/* A node that takes part in the protocol for this long without reporting is an upstream one. */
+/* If a node takes part in the protocol for this long without reporting, we assume that it is upstream's. */
 #define UNREPORTED_TICKS 4
 /*
  * The limit for a padded report. It exceeds a jumbo frame, so that knet, whose netmtu may be 64 KiB, has to
@@ -130,7 +131,7 @@ void survey_on_report(struct totem *m, const struct totem_report *report, uint64
     struct survey_node *sender;
     uint8_t flags = 0;
 
-    /* A member cannot be in an older ring: this report was delayed. */
+    /* Ignore a member's report that names an older ring. It must have been delayed. */
     if (m->state == TOTEM_OPERATIONAL && ring_seq < m->ring.seq &&
         totem_nodes_has(&m->members, report->rows[0].node_id))
         return;
@@ -145,7 +146,10 @@ void survey_on_report(struct totem *m, const struct totem_report *report, uint64
     for (uint32_t i = 0; i < report->row_count; i++)
         take_row(m, &report->rows[i], bits);
     sender = node_of(s, report->rows[0].node_id);
-    /* While messages are stuck, each report comes twice, and only the large copy proves the path. */
+    /*
+     * While messages are stuck, each report is sent twice, once with padding. Only the padded copy then
+     * counts as hearing the sender, because it shows that large datagrams get through.
+     */
     if (sender != NULL && (report->padding > 0 || !(flags & TOTEM_ROW_STALLED)))
         sender->heard_until_ms = m->now_ms + ticks_ms(m, HEARD_TICKS);
 }

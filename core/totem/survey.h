@@ -33,7 +33,7 @@ struct survey_node {
 
 struct survey {
     struct survey_node nodes[TOTEM_REPORT_ROWS_MAX]; /* the first is this node */
-    uint32_t count;                                  /* 0: no survey is running */
+    uint32_t count;                                  /* 0 if no survey is running */
     bool overflowed;                                 /* some nodes did not fit into `nodes` */
     uint64_t degraded_until_ms;
     uint64_t stalled_until_ms;

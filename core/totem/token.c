@@ -6,11 +6,14 @@
 /* A survey starts when a message has been missing for this long, although the token passes. */
 #define STALL_MS 5000
 /*
- * A node leaves the ring because it fails to receive only after this many consensus timeouts more: by then a
- * survey has found the broken path, if it can.
+ * A node that keeps missing a message waits this many consensus timeouts beyond STALL_MS before it leaves the
+ * ring. That gives a survey time to find the broken path.
  */
 #define FAIL_RECV_TIMEOUTS 6
-/* A node repeats a message this often before it lets the next node try as well. */
+/*
+ * After a node has resent a message this many times, it leaves further requests on the token, so that the
+ * next node resends the message too.
+ */
 #define REPEATS_ALONE 2
 
 void token_pass(struct totem *m, struct datagram *token, bool forward)
@@ -66,8 +69,9 @@ static void release_messages(struct totem *m, const struct totem_token *token)
 }
 
 /*
- * Resends messages that others miss and this node has, and removes them from the list. A node that keeps
- * asking may not hear this one: its request then stays on the list, at most until it has the message itself.
+ * Resends the requested messages that this node has, and removes them from the token's retransmit list. If a
+ * request keeps coming back, the requester may not hear us. We then leave it on the list for other nodes to
+ * serve too.
  */
 static uint32_t serve_requests(struct totem *m, struct totem_token *token, uint32_t allowed)
 {
@@ -102,7 +106,10 @@ static bool is_requested(const struct totem_token *token, uint32_t seq)
     return false;
 }
 
-/* Requests a message once it has been missing for a few visits: it may only be late. */
+/*
+ * Requests the messages that have been missing for miss_count_const visits. Before that, they may only be
+ * late.
+ */
 static void request_missing(struct totem *m, struct totem_token *token)
 {
     struct store *store = ordering_store(m);
@@ -146,8 +153,8 @@ static void update_aru(const struct totem *m, struct totem_token *token)
 }
 
 /*
- * Returns false if this node has failed to receive messages for too long. That takes a time as well as a
- * count: a token that is not held makes fail_recv_const visits in a fraction of a second.
+ * Returns false if this node has failed to receive messages for too long. It checks the elapsed time as well
+ * as the number of visits, because a fast token makes fail_recv_const visits in a fraction of a second.
  */
 static bool check_aru(struct totem *m, const struct totem_token *token, uint32_t aru_before)
 {
@@ -220,7 +227,10 @@ static void visit(struct totem *m, struct totem_token *token)
         m->token_held = false;
         forward = true;
     }
-    /* In a recovery each member may resend every unreleased message, and an upstream one must store all. */
+    /*
+     * Limit the unreleased messages to the store's size divided by the number of members. In a recovery, each
+     * member may resend all of them, and an upstream node must store every copy.
+     */
     allowed = flow_window_guard(&m->settings,
                                 m->state == TOTEM_RECOVERY || m->members.count == 0 ? 1 : m->members.count,
                                 ordering_store(m)->released, token->seq, allowed);
@@ -247,7 +257,10 @@ static void visit(struct totem *m, struct totem_token *token)
 
 uint32_t token_visit_on(struct totem *m, struct totem_token *token, uint32_t allowed)
 {
-    /* The window was checked when the visit began, for everything that it may send. */
+    /*
+     * There is no need to check the window again. The check at the start of the visit covered all of
+     * `allowed`.
+     */
     uint32_t sent = send_messages(m, token, allowed);
 
     token->fcc += sent;
@@ -259,8 +272,9 @@ uint32_t token_visit_on(struct totem *m, struct totem_token *token, uint32_t all
 }
 
 /*
- * token_seq wraps around every few days on a busy ring. Just after that, a duplicate that was delayed for
- * some seconds looks new by its token_seq, but its message number shows that it is old.
+ * Returns whether the token belongs to our ring and is not a duplicate. token_seq wraps around every few days
+ * on a busy ring. Just after that, a duplicate that was delayed for some seconds looks new by its token_seq,
+ * but its message number shows that it is old.
  */
 static bool is_new(const struct totem *m, const struct totem_token *token)
 {
@@ -330,8 +344,9 @@ void token_on_hold_cancel(struct totem *m)
 }
 
 /*
- * knet drops datagrams at either end of a link that it considers down, and only that end learns when it is up
- * again. The reminder is a HOLD cancel for representative 0, which the upstream daemon ignores.
+ * Sends a reminder to all nodes. knet drops datagrams at whichever end considers a link down, and only that
+ * end learns when the link is up again. The reminder is a HOLD cancel for representative 0, which upstream's
+ * daemon ignores.
  */
 void token_on_reachable(struct totem *m)
 {

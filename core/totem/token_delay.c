@@ -15,15 +15,18 @@
 #include "core/totem/machine.h"
 
 /*
- * How long DELAY_COLLECT lasts. Tuned with tests/bench/ring.py: less collects too little, more stalls the
- * ring.
+ * How long DELAY_COLLECT lasts. It was tuned with tests/bench/ring.py: a shorter delay collects too few
+ * messages, and a longer delay stalls the ring.
  */
 #define COLLECT_US 200
-/* A client needs 30 to 100 us to receive its message and to send the next one. */
+/* How long DELAY_ANSWER lasts. A client needs 30 to 100 us to receive its message and send the next. */
 #define ANSWER_US 150
 /* The most messages that DELAY_ANSWER sends in one visit. Other nodes must wait for them before sending. */
 #define ANSWERS_MAX 16
-/* This many messages between two visits do not come from a client that waits for the answer to each. */
+/*
+ * If at least this many messages are queued between two visits, we assume that clients are streaming, rather
+ * than waiting for each message to come back.
+ */
 #define FLURRY 4
 
 static bool may_stay(const struct totem *m)
@@ -55,7 +58,8 @@ bool token_delay_after_visit(struct totem *m, const struct totem_token *token, u
 }
 
 /*
- * Returns whether a timer has expired, as after a pause of the process. The timer then deals with the token.
+ * Returns whether a timer has expired, as it may have after a pause of the process. The caller then leaves
+ * the token to that timer's handler.
  */
 static bool has_passed(const struct totem *m, enum timer timer)
 {

@@ -174,8 +174,8 @@ static void on_datagram(struct totem *m, const uint8_t *bytes, size_t size, cons
         break;
     case TOTEM_JOIN:
         /*
-         * This node's own datagrams, brought back by the transport or by another host, have already been
-         * handled.
+         * Ignore our own JOIN if it comes back over the network, because we have already handled it
+         * internally.
          */
         if (own || (message->u.join.system_from != m->me && !stood_still(m)))
             membership_on_join(m, &message->header, &message->u.join);
@@ -195,8 +195,11 @@ static void on_datagram(struct totem *m, const uint8_t *bytes, size_t size, cons
     }
 }
 
-/* Messages to this node itself are handled after everything else in the step. A ring of one node runs in this
- * loop until it is idle; if that takes long, the rest follows at once in the next step. */
+/*
+ * Handles the datagrams that this node has sent to itself, at the end of a step. A single-node ring runs in
+ * this loop until it is idle. After HEARD_AT_ONCE_MAX datagrams, the rest is left for the next step, which is
+ * due at once.
+ */
 static void hear_oneself(struct totem *m)
 {
     struct datagram *datagram;
@@ -237,9 +240,9 @@ static void on_start(struct totem *m, uint64_t ring_seq)
 }
 
 /*
- * A token whose time has passed is lost, even if it is waiting in the socket because the process stood still:
- * the others have missed it as well, and may have formed a ring without this node. Accepting it would mean
- * serving alongside them for another token timeout.
+ * Declares the token lost if its timeout has passed, even if it is waiting in the socket because this process
+ * was paused. The other nodes have missed the token too, and may have formed a ring without us. If we
+ * accepted it, we would stay in the old ring for another token timeout while they go on.
  */
 static void lose_token_in_time(struct totem *m)
 {

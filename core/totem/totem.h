@@ -79,9 +79,10 @@ enum totem_event_type {
 
 struct totem_event {
     enum totem_event_type type;
-    uint64_t now_ms;    /* monotonic */
-    uint32_t random;    /* a random number, to spread JOINs over send_join_ms */
-    const char *source; /* DATAGRAM: the sender's address, for the log; NULL: the transport does not say */
+    uint64_t now_ms; /* monotonic */
+    uint32_t random; /* a random number, to spread JOINs over send_join_ms */
+    /* For DATAGRAM: the sender's address for the log, or NULL if the transport does not provide it. */
+    const char *source;
     union {
         uint64_t ring_seq;
         struct {
@@ -126,7 +127,7 @@ enum totem_change_kind {
 
 struct totem_action {
     enum totem_action_type type;
-    uint32_t node_id;     /* SEND: target, 0: all others; DELIVER: sender */
+    uint32_t node_id;     /* for SEND: the target, or 0 for all others; for DELIVER: the sender */
     const uint8_t *bytes; /* for SEND and DELIVER */
     size_t size;
     enum totem_change_kind kind;
@@ -164,10 +165,10 @@ enum q_err totem_step(struct totem *totem, const struct totem_event *event, stru
 /* Returns when the next TOTEM_EV_TIME is due. Delivering that event early or late is harmless. */
 uint64_t totem_deadline_ms(const struct totem *totem);
 
-/* Is there room for a message of this size? */
+/* Returns whether the send queue has room for a message of this size. */
 bool totem_has_room(const struct totem *totem, size_t size);
 
-/* Asserts the invariants of the whole state (tests, simulator, fuzzers). */
+/* Asserts the invariants. It is meant for tests, the simulator and fuzzers. */
 void totem_check(const struct totem *totem);
 
 /* ---- for status: valid until the next step ------------------------------------------------------------- */
@@ -188,7 +189,7 @@ struct totem_counters {
 struct totem_status {
     enum totem_state state;
     struct totem_ring_id ring;
-    /* The members of the last complete ring; empty before the first. */
+    /* The members of the last complete ring. It is empty until the first ring has formed. */
     const struct totem_nodes *members;
     /* This node, and the members heard since the last ring broke. Not valid while OPERATIONAL. */
     const struct totem_nodes *answered;

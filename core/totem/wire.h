@@ -49,7 +49,7 @@ enum totem_type {
     TOTEM_HOLD_CANCEL = 5
 };
 
-/* Values of totem_header.encapsulated in an MCAST; 0 in all others. */
+/* The values of totem_header.encapsulated. The field is 0 in all messages other than MCAST. */
 enum totem_encapsulation {
     TOTEM_NOT_MCAST = 0,
     TOTEM_OLD_RING = 1, /* the payload is a whole MCAST of an old ring, sent again during recovery */
@@ -71,7 +71,7 @@ struct totem_header {
     uint32_t target_id;
 };
 
-/* Where the fields of a header are, behind the magic number. */
+/* The offsets of the header's fields. The magic number is at offset 0. */
 enum totem_header_offset {
     TOTEM_AT_VERSION = 2,
     TOTEM_AT_TYPE = 3,
@@ -131,7 +131,7 @@ struct totem_mcast {
     int32_t this_seqno;
     struct totem_ring_id ring;
     uint32_t node_id;   /* always 0 */
-    uint32_t guarantee; /* 0 or 1, which mean nothing to receivers */
+    uint32_t guarantee; /* 0 or 1; receivers ignore it */
     const uint8_t *payload;
     size_t payload_size;
 };
@@ -188,7 +188,7 @@ struct totem_report_row {
  * representative 0, which the upstream daemon ignores.
  */
 struct totem_report {
-    uint32_t row_count;                                  /* 0: there is no report */
+    uint32_t row_count;                                  /* 0 if there is no report */
     uint32_t padding;                                    /* bytes after the rows */
     struct totem_report_row rows[TOTEM_REPORT_ROWS_MAX]; /* the first is the sender's */
 };
@@ -225,24 +225,28 @@ enum totem_wire_error {
 const char *totem_wire_error_text(enum totem_wire_error error);
 
 /*
- * Decodes one datagram. On an error the message must not be used, except that its header is valid for errors
- * after TYPE. Fields beyond the counts of lists are left as they were: the union is large.
+ * Decodes one datagram. After an error, the message must not be used. Unused entries of lists are not
+ * cleared, because the struct is large.
  */
 enum totem_wire_error totem_decode(const uint8_t *bytes, size_t size, struct totem_message *message);
 
 /* Returns how many bytes totem_encode writes. */
 size_t totem_encoded_size(const struct totem_message *message);
 
-/* Writes the message in the byte order that its header names; `out` has totem_encoded_size bytes. Counts are
- * in range. */
+/*
+ * Encodes the message in the byte order that its header names. `out` must have room for totem_encoded_size()
+ * bytes, and the counts of all lists must be within their limits.
+ */
 void totem_encode(uint8_t *out, const struct totem_message *message);
 
 /* Encodes only the TOTEM_MCAST_SIZE bytes of an MCAST's header, for a payload that is already in place. */
 void totem_encode_mcast_header(uint8_t *out, const struct totem_header *header,
                                const struct totem_mcast *mcast);
 
-/* Sequence numbers of messages and tokens wrap around (docs/spec/totem-protocol.md section 3): is a before
- * b? */
+/*
+ * Returns whether sequence number `a` comes before `b`. The numbers of messages and tokens wrap around
+ * (docs/spec/totem-protocol.md section 3).
+ */
 static inline bool totem_seq_before(uint32_t a, uint32_t b)
 {
     const uint32_t half = UINT32_C(0x80000000);

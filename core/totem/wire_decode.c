@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "core/totem/wire.h"
 
-/* Reads from `at` in the sender's byte order; the caller has checked that the bytes are there. */
+/* A read position in a datagram, with the sender's byte order. Callers check the size before they read. */
 struct totem_reader {
     const uint8_t *at;
     enum totem_order order;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Converts nodes' addresses for the kernel and back, and finds the interface that has one. Used by the
- * transports; keeps no state.
+ * Converts nodes' addresses to and from socket addresses, and finds the interface that has a given address.
+ * Used by the transports; keeps no state.
  */
 #ifndef QUORATE_CORE_TRANSPORT_IP_ADDRESS_H
 #define QUORATE_CORE_TRANSPORT_IP_ADDRESS_H

@@ -7,7 +7,10 @@
 
 #include "core/transport/transport.h"
 
-/* This limit keeps a flood from prolonging a drain for ever. A socket's buffer holds fewer batches. */
+/*
+ * The most batches that one drain reads, so that a flood cannot prolong it for ever. A full socket buffer
+ * holds fewer.
+ */
 #define DRAIN_BATCHES_MAX 1024
 #define SERVE_BATCHES_MAX 8 /* per wake-up */
 
@@ -70,7 +73,8 @@ void receive_batch_serve(struct receive_batch *batch, int fd, receive_fn *receiv
 void receive_batch_drain(struct receive_batch *batch, int fd)
 {
     /*
-     * Read one byte of each datagram; the kernel discards the rest. qemu-user reads nothing without a buffer.
+     * Read one byte of each datagram; the kernel discards the rest. We need that byte, because under
+     * qemu-user a call without a buffer reads nothing.
      */
     uint8_t byte;
     struct iovec piece = {&byte, 1};

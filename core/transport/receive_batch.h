@@ -15,7 +15,7 @@
 
 #define RECEIVE_BATCH_MAX 16
 
-/* `source` is only meaningful for internet sockets. */
+/* Receives one datagram. `source` is meaningful only for internet sockets. */
 typedef void receive_fn(void *context, const uint8_t *bytes, size_t size,
                         const struct sockaddr_storage *source);
 
@@ -31,13 +31,15 @@ struct receive_batch {
 enum q_err receive_batch_init(struct receive_batch *batch);
 void receive_batch_fini(struct receive_batch *batch);
 
-/* Reads a batch without blocking, replacing the previous one. Returns the number of datagrams; 0: none. */
+/* Reads a batch without blocking, replacing the previous one. Returns the number of datagrams read. */
 unsigned receive_batch_read(struct receive_batch *batch, int fd);
 /* Hands over the rest of the batch. Datagrams that were too large for the buffer are left out. */
 void receive_batch_deliver(struct receive_batch *batch, receive_fn *receive, void *context);
-/* Reads and hands over a bounded number of batches, so that the loop serves others too. */
+/*
+ * Reads and delivers datagrams. It stops after a few batches, so that the loop can serve other descriptors.
+ */
 void receive_batch_serve(struct receive_batch *batch, int fd, receive_fn *receive, void *context);
-/* Drops the rest of the batch and what is queued in the socket (-1: none). */
+/* Drops the rest of the batch, and the datagrams that wait in the socket. `fd` may be -1. */
 void receive_batch_drain(struct receive_batch *batch, int fd);
 
 #endif

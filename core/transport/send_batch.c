@@ -37,8 +37,8 @@ void send_batch_flush(struct send_batch *batch)
         if (sent < 0 && error == EINTR)
             continue;
         /*
-         * If the buffer is full, none can be sent; otherwise only the first one failed, and the others may
-         * have different destinations.
+         * If the socket's buffer is full, drop all remaining datagrams. After any other error, drop only the
+         * datagram that failed, because the rest may have other destinations.
          */
         lost = error == EAGAIN || error == ENOBUFS ? batch->count - done : 1;
         batch->dropped += lost;

@@ -23,7 +23,7 @@ struct transport_backend {
     void (*close)(struct transport *transport);
     void (*send)(struct transport *transport, uint32_t target_node_id, const uint8_t *bytes, size_t size);
     void (*drain)(struct transport *transport);
-    /* Fills in one entry, whose node_id is set and whose rest is zero. */
+    /* Fills in a node's status. The caller has set node_id, and zeroed the other fields. */
     void (*get_links)(struct transport *transport, struct node_link_status *status);
     void (*get_statistics)(struct transport *transport, struct cmap_store *statistics);
     void (*clear_statistics)(struct transport *transport);

@@ -126,7 +126,10 @@ static void on_reload(struct cfg *cfg, const struct service_event *event, struct
             }
         }
     }
-    /* Announcements from before this reload were about another key. Nodes that still wait announce again. */
+    /*
+     * Forget which nodes have announced a key, because that was before this reload. Nodes that are still
+     * waiting will announce their key again.
+     */
     if (!cfg->crypto_waits)
         node_set_fini(&cfg->crypto_loaded);
     outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Node %u asks for a reload", event->u.delivered.sender);
@@ -172,10 +175,12 @@ static uint32_t find_late_member(const struct cfg *cfg)
 }
 
 /*
- * Handles an announcement about a new key. A node that used the new key too early could not be decrypted by
- * the others. Each node, an upstream one too, says when it has loaded the key (docs/spec/totem-protocol.md
- * section 15.5); it is used when all members have said so, this node's own newest message has arrived, and no
- * reload is under way: a key that has been replaced meanwhile is not used.
+ * Handles an announcement about a new key. If this node used the key too early, the others could not decrypt
+ * its messages. Every node, including upstream's, announces when it has loaded the key
+ * (docs/spec/totem-protocol.md section 15.5).
+ *
+ * We switch to the key once all members have announced it and our own latest announcement has come back. We
+ * also wait for any reload to finish, because it may replace the key again.
  */
 static void on_crypto(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {

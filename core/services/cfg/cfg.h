@@ -11,8 +11,9 @@
  *    order.
  *  - A shutdown that was decided is multicast too; OUTBOX_LEAVE follows when it comes back, or after
  *    CFG_LEAVE_TIMEOUT_MS without a ring that could deliver it.
- *  - Each node announces that it has loaded a new key. OUTBOX_CRYPTO_USE follows when all members have,
- *    OUTBOX_CRYPTO_FORGET when this node's other announcement, that it uses the key, comes back.
+ *  - Each node announces that it has loaded a new key. OUTBOX_CRYPTO_USE follows when all members have done
+ *    so. This node then announces that it uses the key, and OUTBOX_CRYPTO_FORGET follows when that message
+ *    comes back.
  */
 #ifndef QUORATE_CORE_SERVICES_CFG_CFG_H
 #define QUORATE_CORE_SERVICES_CFG_CFG_H
@@ -39,7 +40,10 @@ enum cfg_message {
 
 struct cfg;
 
-/* Creates the service. `private_id` tells this process's reload requests from those before a restart. */
+/*
+ * Creates the service. `private_id` distinguishes this process's reload requests from requests that were sent
+ * before a restart.
+ */
 struct cfg *cfg_new(uint32_t node_id, uint64_t private_id);
 /* Frees the service. Accepts NULL. */
 void cfg_free(struct cfg *cfg);

@@ -16,7 +16,7 @@
 #define ADDRESSES_COUNT 28
 #define ADDRESSES 32
 #define ADDRESS_SIZE 16
-/* The values of this system's <sys/socket.h>, which pure code must not include. */
+/* The values of AF_INET and AF_INET6. Pure code must not include <sys/socket.h>. */
 #define FAMILY_IPV4 2
 #define FAMILY_IPV6 10
 
@@ -58,7 +58,10 @@ static char link_letter(const struct link_status *link)
     return (char)('0' + (link->enabled ? 1 : 0) + (link->connected ? 2 : 0) + (link->dynconnected ? 4 : 0));
 }
 
-/* Only knet monitors its links; otherwise every member of the ring counts as connected. */
+/*
+ * Returns whether the transport monitors its links, as only knet does. With other transports, every member of
+ * the ring counts as connected.
+ */
 static bool sees_links(const struct cfg *cfg)
 {
     return cfg->config == NULL || cfg->config->transport == CORE_TRANSPORT_KNET;
@@ -99,7 +102,7 @@ void cfg_tell_rings(const struct cfg *cfg, uint64_t conn, struct outbox *out)
 
 /* ---- addresses of a node ---- */
 
-/* An answer has one address family, that of the first address, and only contains addresses of it. */
+/* An answer can hold only one address family, so it omits addresses whose family differs from the first. */
 void cfg_tell_addresses(const struct cfg *cfg, uint64_t conn, uint32_t node_id, struct outbox *out)
 {
     const struct core_node *node = core_config_node(cfg->config, node_id == 0 ? cfg->node_id : node_id);

@@ -44,10 +44,15 @@ struct cmap_service {
     uint64_t version_highest;
 };
 
-/* Notifies clients of changes, but not the service itself. */
+/*
+ * Sends an event to the client of each notice in `changes`. Skips the notices for the service's own tracker.
+ */
 void cmap_service_send_events(struct cmap_service *service, const struct cmap_changes *changes,
                               struct outbox *out);
-/* Handles a client's changes, after it has been answered. */
+/*
+ * Tells the stack which keys a client has changed, and announces a new config_version. Call it after
+ * answering the client.
+ */
 void cmap_service_changed_by_client(struct cmap_service *service, struct outbox *out);
 
 struct cmap_connection *cmap_service_connection(const struct cmap_service *service, uint64_t conn);

@@ -20,7 +20,7 @@ enum cmap_request_type {
     CMAP_REQUEST_COUNT
 };
 
-/* A name in a request: length, then room for 256 bytes. */
+/* The layout of a name in a request: its length, followed by room for 256 bytes. */
 #define NAME 16
 #define NAME_VALUE (NAME + 8)
 #define NAME_SIZE 256

@@ -233,7 +233,10 @@ static void member_arrived(const struct cmap_service *service, struct cmap_write
     cmap_write(w, cmap_text("joined"), MEMBER "status", node_id);
 }
 
-/* Updates the keys runtime.members.*. A node that left and came back at once is recorded as both. */
+/*
+ * Updates the keys runtime.members.*. A node that left and came back at once is recorded as having left, and
+ * then as having joined.
+ */
 static void record_members(struct cmap_service *service, const struct node_set *members,
                            const struct node_set *transitional)
 {
@@ -294,8 +297,8 @@ static void on_delivered(struct cmap_service *service, const struct service_even
 
 /*
  * Leaves the ring if another node has a higher config_version. This is checked only once, when the node first
- * joins others (docs/spec/totem-protocol.md section 15.1). Upstream spends its check on the second ring, even
- * if the node is still alone.
+ * joins others (docs/spec/totem-protocol.md section 15.1). Upstream makes its only check in the second ring,
+ * even if the node is still alone.
  */
 static void on_activate(struct cmap_service *service, struct outbox *out)
 {

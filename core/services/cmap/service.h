@@ -10,10 +10,10 @@
  *    OUTBOX_KEY_CHANGED for each key, to which the stack reacts. Further changes by the stack come back
  *    through cmap_service_tell. All notifications of one change are sent before the next change begins
  *    (spec section 11 no. 1).
- *  - Statistics: the stack fills the map of cmap_service_statistics whenever cmap_service_wants_statistics of
- *    the connection, right before its request, and before each SERVICE_EV_TIME. Trackers of statistics are
- *    notified of new, deleted and changed keys by sampling: one every CMAP_SAMPLE_INTERVAL_MS, and one soon
- *    after cmap_service_hasten.
+ *  - Statistics: before a request or a SERVICE_EV_TIME, the caller asks cmap_service_wants_statistics(), and
+ *    if necessary fills the map that cmap_service_statistics() returns. Trackers of statistics are notified
+ *    of new, deleted and changed keys by sampling: one every CMAP_SAMPLE_INTERVAL_MS, and one soon after
+ *    cmap_service_hasten.
  *  - A node whose configuration is older than that of the cluster it joins gets OUTBOX_LEAVE, as in the
  *    upstream daemon.
  */
@@ -34,14 +34,15 @@
 
 struct cmap_service;
 
-/* Creates the service. From here on changes of the map must be reported, see cmap_service_tell. */
+/* Creates the service. From now on, the caller must report its changes of `keys` with cmap_service_tell(). */
 struct cmap_service *cmap_service_new(uint32_t node_id, struct cmap_store *keys);
 /* Frees the service. Accepts NULL. */
 void cmap_service_free(struct cmap_service *service);
 
 /*
- * Supplies runtime.members.<node_id>.ip when a node is seen for the first time: "r(L) ip(ADDRESS) " for each
- * of its links, or an empty text if it is not listed. The pointer is kept.
+ * Sets the configuration, and keeps the pointer. When a node is first seen, its configured addresses go into
+ * runtime.members.<node_id>.ip, as "r(L) ip(ADDRESS) " for each link. For an unlisted node, that key is
+ * empty.
  */
 void cmap_service_set_config(struct cmap_service *service, const struct core_config *config);
 
@@ -50,14 +51,20 @@ void cmap_service_step(struct cmap_service *service, const struct service_event 
 /* Returns when the next SERVICE_EV_TIME is due, or SERVICE_NEVER. */
 uint64_t cmap_service_deadline_ms(const struct cmap_service *service);
 
-/* The daemon itself has changed keys: notifies trackers, and other nodes if necessary; empties `changes`. */
+/*
+ * Reports keys that the daemon itself has changed. Notifies their trackers, tells the other nodes about a new
+ * config_version, and empties `changes`.
+ */
 void cmap_service_tell(struct cmap_service *service, struct cmap_changes *changes, struct outbox *out);
 
 /* Returns the map of statistics, for the stack to fill. Pass NULL as `changes` when writing to it. */
 struct cmap_store *cmap_service_statistics(struct cmap_service *service);
 /* Brings the next sample forward. Call it when statistics keys come or go, as when a client connects. */
 void cmap_service_hasten(struct cmap_service *service);
-/* Returns whether the connection's next request needs statistics; for `conn` 0, the next SERVICE_EV_TIME. */
+/*
+ * Returns whether the connection's next request needs fresh statistics. If `conn` is 0, returns whether the
+ * next SERVICE_EV_TIME does.
+ */
 bool cmap_service_wants_statistics(const struct cmap_service *service, uint64_t conn);
 
 #endif

@@ -33,9 +33,12 @@
 #include "core/services/outbox.h"
 #include "core/services/service.h"
 
-/* Members per node: as many as fit into one join list. */
+/* The limit on group members per node. This many fit into one join list. */
 #define CPG_NODE_MEMBERS_MAX 7281
-/* Members on this node, including joining ones; beyond that, CS_ERROR_NO_RESOURCES. */
+/*
+ * The limit on this node's group members, including those still joining. Further joins fail with
+ * CS_ERROR_NO_RESOURCES.
+ */
 #define CPG_LOCAL_MEMBERS_MAX 7168
 /*
  * The limits on open iterations per connection, and on the memory of all iterations together. Beyond them,
@@ -51,10 +54,10 @@ struct cpg;
 struct cpg *cpg_new(uint32_t node_id);
 void cpg_free(struct cpg *cpg);
 
-/* Applies one event; appends what must be done. */
+/* Applies one event, and appends what must be done to `out`. */
 void cpg_step(struct cpg *cpg, const struct service_event *event, struct outbox *out);
 
-/* Asserts the invariants (tests, simulator, fuzzers). */
+/* Asserts the invariants. It is meant for tests, the simulator and fuzzers. */
 void cpg_check(const struct cpg *cpg);
 
 #endif

@@ -3,7 +3,7 @@
 #include "core/services/cpg/machine.h"
 #include "core/services/ipc_wire.h"
 
-/* The size of the largest event header, and the payload for which that leaves room. */
+/* The size of the largest event header, and the largest payload that fits into an event with that header. */
 #define EVENT_HEADS_MAX 200
 #define DELIVERED_MAX (IPC_MESSAGE_MAX - EVENT_HEADS_MAX)
 
@@ -29,7 +29,8 @@ static void on_join(struct cpg *cpg, uint32_t sender, const struct cpg_message *
     if (sender == cpg->node_id)
         conn = cpg_group_conn(group, message->pid);
     /*
-     * Refuse duplicates, too many members, and a local member without a connection, which would never leave.
+     * Refuse a duplicate, or a member beyond the node's limit. Also refuse a local member that has no
+     * connection, because it would never leave.
      */
     if (cpg_member_find(group, sender, message->pid) != NULL || node->member_count >= CPG_NODE_MEMBERS_MAX ||
         (sender == cpg->node_id && conn == NULL)) {

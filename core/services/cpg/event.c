@@ -51,8 +51,8 @@ static bool listens(const struct cpg_conn *conn)
 }
 
 /*
- * Returns the group's next connection after `conn` (NULL to start) that receives events and joined before
- * `sequence`.
+ * Returns the next connection after `conn` that receives the group's events and joined before `sequence`.
+ * Pass NULL to get the first.
  */
 static const struct cpg_conn *next_listener(const struct cpg_group *group, const struct cpg_conn *conn,
                                             uint64_t sequence)
@@ -72,7 +72,10 @@ static void repeat(struct cpg *cpg, const struct cpg_group *group, const struct 
         outbox_repeat(cpg->out, conn->id);
 }
 
-/* Starts an event of `size` bytes, of which `head_size` are in the outbox. */
+/*
+ * Starts an event of `size` bytes, and returns its first `head_size` bytes. The caller adds any rest as the
+ * body.
+ */
 static uint8_t *begin(struct cpg *cpg, uint64_t conn, int32_t id, size_t head_size, size_t size)
 {
     uint8_t *head = outbox_to_client(cpg->out, OUTBOX_EVENT, conn, id, head_size, CS_ERROR_OK);

@@ -24,7 +24,7 @@ enum iteration_type { ITERATION_NAMES = 1, ITERATION_GROUP = 2, ITERATION_ALL = 
 #define ENTRY_NODE 136
 #define ENTRY_PID 140
 
-/* A snapshot from when the iteration was started. */
+/* An iteration, with a copy of its entries from the time when it was started. */
 struct cpg_iteration {
     struct cpg_iteration *next;
     uint64_t handle;

@@ -23,8 +23,8 @@ struct cpg_iteration;
 enum cpg_conn_state { CPG_UNJOINED, CPG_JOINING, CPG_JOINED, CPG_LEAVING };
 
 /*
- * Tracks the fragments of a message, from a local client or from a member: stock libraries reassemble them
- * without checks, so fragments that do not fit together must not reach them.
+ * Tracks the fragments of a message from a local client or a member. Upstream's libcpg reassembles fragments
+ * without any checks, so we must not pass on fragments that do not fit together.
  */
 struct cpg_pieces {
     bool open;
@@ -103,7 +103,10 @@ struct cpg_sync {
     size_t report_count, report_capacity;
 };
 
-/* One complaint of each kind per CPG_COMPLAINT_MS is logged, the others are counted. */
+/*
+ * At most one warning about peers and one about clients is logged in this interval. The rest are only
+ * counted.
+ */
 #define CPG_COMPLAINT_MS 10000
 
 struct cpg {
@@ -117,7 +120,7 @@ struct cpg {
     size_t node_count;
     struct totem_ring_id ring_id; /* the ring whose members are `nodes` */
     struct cpg_sync sync;
-    uint64_t sequence; /* orders joins and first fragments */
+    uint64_t sequence; /* a counter that orders joins and first fragments */
     uint64_t next_iteration;
     size_t iteration_bytes;
     struct log_budget peers, clients;
@@ -130,7 +133,7 @@ struct cpg {
 
 /* ---- cpg.c --------------------------------------------------------------------------------------------- */
 
-/* Resets a connection to UNJOINED, or frees it if it has ended. */
+/* Resets a connection to CPG_UNJOINED, or frees it if the client has disconnected. */
 void cpg_conn_unjoin(struct cpg *cpg, struct cpg_conn *conn);
 void cpg_complain(struct cpg *cpg, struct log_budget *complaints, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -161,7 +164,7 @@ void cpg_member_remove(struct cpg *cpg, struct cpg_group *group, size_t index);
 /* ---- client.c, iteration.c ---- */
 
 void cpg_on_request(struct cpg *cpg, struct cpg_conn *conn, const uint8_t *bytes, size_t size);
-/* Tells all nodes that a member of this node has ended. */
+/* Tells all nodes that a local member leaves its group. */
 void cpg_send_leave(struct cpg *cpg, const struct cpg_conn *conn, enum cpg_reason reason);
 
 void cpg_iteration_start(struct cpg *cpg, struct cpg_conn *conn, const uint8_t *bytes);

@@ -3,9 +3,9 @@
  * The messages between cpg services: the bytes of service 2, starting at the exec header
  * (docs/spec/totem-wire.md section 8.4). Pure; owns nothing: decoded messages point into the bytes.
  *
- * Messages are written in this machine's byte order and read in the sender's. One that is shorter than its
- * layout, contains a wrong size or length, or has a name longer than 128 bytes is refused as a whole. Padding
- * and bytes after the layout are ignored.
+ * Messages are written in this machine's byte order and read in the sender's. A message is refused if it is
+ * shorter than its layout, contains a wrong size or length, or has a name longer than 128 bytes. Padding and
+ * bytes after the layout are ignored.
  */
 #ifndef QUORATE_CORE_SERVICES_CPG_WIRE_H
 #define QUORATE_CORE_SERVICES_CPG_WIRE_H
@@ -73,7 +73,7 @@ struct cpg_entry {
 };
 struct cpg_entry cpg_message_entry(const struct cpg_message *message, size_t index);
 
-/* Outgoing messages are written into zeroed bytes, without the payload. */
+/* The sizes of outgoing messages without their payload. The cpg_put_*() functions need zeroed buffers. */
 #define CPG_PROCESS_SIZE 168 /* the size of a JOIN or LEAVE */
 #define CPG_JOIN_LIST_SIZE 24
 #define CPG_ENTRY_SIZE 144

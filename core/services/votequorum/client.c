@@ -176,8 +176,8 @@ static bool remove_tracker(struct votequorum *vq, uint64_t conn)
 }
 
 /*
- * Even a client that is refused because it already has a tracker gets the present state, as in the upstream
- * daemon.
+ * Handles TRACK_START. A client that already has a tracker is refused, but still gets the present state, as
+ * in upstream's daemon.
  */
 static enum cs_error on_track_start(struct votequorum *vq, struct votequorum_tracker tracker, uint32_t flags)
 {

@@ -222,7 +222,10 @@ void votequorum_count(struct votequorum *vq, struct votequorum_question question
     if (verdict.reason == VOTEQUORUM_BY_VOTES)
         remember_membership(vq, &view);
     set_flag(&votequorum_own(vq)->flags, VOTEQUORUM_FLAG_QUORATE, verdict.quorate);
-    /* During a synchronisation, joining nodes may yet report their votes. Waiting is decided at its end. */
+    /*
+     * Do not start to wait for all nodes during a synchronisation, because joining nodes may yet report their
+     * votes. That is decided when the synchronisation ends.
+     */
     if (vq->settings.options.wait_for_all)
         votequorum_set_waiting(vq, verdict.waiting && !vq->synchronising);
     if (verdict.quorate == was_quorate)

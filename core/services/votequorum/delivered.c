@@ -73,12 +73,12 @@ static void on_peer_info(struct votequorum *vq, const struct votequorum_message 
 }
 
 /*
- * The highest number of device votes that a node reports wins, except that a node without quorum follows one
- * that has it (docs/spec/votequorum.md section 5.2).
+ * Handles a node's report of the device's votes. The highest reported number wins, except that a node without
+ * quorum adopts the number of a quorate node (docs/spec/votequorum.md section 5.2).
  *
- * That rule alone would let a message that was sent just before a reload restore the old number for good. Its
- * sender reports again after its own reload. So the node that last reported the present number may also lower
- * it, to what our own configuration says.
+ * By that rule alone, a message sent just before a reload could restore the old number permanently. Its
+ * sender reports again after its own reload. We therefore let the node that last reported the present number
+ * lower it, if the new number matches our own configuration.
  */
 static void on_device_info(struct votequorum *vq, uint32_t sender, uint32_t votes)
 {
@@ -115,7 +115,10 @@ static void expect_of_all(struct votequorum *vq, uint32_t expected_votes)
             vq->nodes[i].expected_votes = expected_votes;
 }
 
-/* With tracking, expected votes do not fall, whatever was requested and reported. */
+/*
+ * Applies newly announced expected votes. With expected_votes_tracking, they never fall below the stored
+ * value, even though trackers are told the announced value.
+ */
 static void on_expected(struct votequorum *vq, uint32_t expected_votes)
 {
     expect_of_all(vq, expected_votes);
@@ -165,7 +168,7 @@ void votequorum_on_delivered(struct votequorum *vq, const struct service_event *
     enum q_err err = votequorum_message_decode(event->u.delivered.bytes, event->u.delivered.size,
                                                event->u.delivered.order, &message);
 
-    /* Before the first ring there is only this node. */
+    /* Always accept our own messages, because `members` is empty before the first ring. */
     if (sender != vq->own_id && !node_set_has(&vq->members, sender)) {
         outbox_note(vq->out, SERVICE_VOTEQUORUM, LOG_WARNING,
                     "message from node %u, which is not a member: ignored", sender);

@@ -9,7 +9,7 @@ bool votequorum_device_has(const struct votequorum *vq, uint32_t flags)
     return (votequorum_own(vq)->flags & flags) == flags;
 }
 
-/* The longest possible name, each byte of it escaped. */
+/* The buffer size for a device name in which every byte needs escaping. */
 #define PRINTABLE_NAME_SIZE (4 * VOTEQUORUM_NAME_SIZE + 1)
 
 static void set_name(char name[VOTEQUORUM_NAME_SIZE], const char *from)
@@ -31,10 +31,11 @@ static void end_wait(struct votequorum *vq)
 }
 
 /*
- * Sets the flags of this node's device, and tells all nodes if they changed. A vote that the device gives
- * counts when the ring has delivered the message; one that it withdraws stops counting at once. A ring that
- * has lost a member delivers nothing until the next one has formed, and for those seconds this node would
- * keep using a vote that others may have been given.
+ * Sets the flags of this node's device, and tells all nodes if they changed.
+ *
+ * A new vote counts once the ring has delivered that message, but a withdrawn vote stops counting at once.
+ * The reason is that a ring that has lost a member delivers nothing until the next ring has formed. For those
+ * seconds, this node would otherwise keep using a vote that other nodes may have been given.
  */
 static void set_flags(struct votequorum *vq, uint32_t flags)
 {
@@ -54,7 +55,10 @@ static uint32_t device_flags(const struct votequorum *vq)
     return votequorum_own(vq)->flags & VOTEQUORUM_DEVICE_FLAGS;
 }
 
-/* An upstream device notices a silent arbiter within two heartbeats, each 0.8 of its timeout. */
+/*
+ * After a pause, the device's polls count as NO for this many device timeouts. That is enough for an upstream
+ * device to notice a silent arbiter, which takes two heartbeats of 0.8 timeouts each.
+ */
 #define STALE_POLLS_TIMEOUTS 2
 
 bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms)
@@ -69,7 +73,8 @@ void votequorum_await_device(struct votequorum *vq)
 {
     char name[PRINTABLE_NAME_SIZE];
 
-    vq->polls_stale_until_ms = 0; /* a poll that names this ring cannot be older than the ring */
+    /* Trust the polls again, because a poll that names the new ring cannot be older than that ring. */
+    vq->polls_stale_until_ms = 0;
     vq->device_is_awaited =
         votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_REGISTERED | VOTEQUORUM_FLAG_DEVICE_ALIVE);
     if (!vq->device_is_awaited)
@@ -178,8 +183,8 @@ enum cs_error votequorum_poll(struct votequorum *vq, const char *name, struct to
     if (!votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_REGISTERED))
         return CS_ERROR_NOT_EXIST;
     /*
-     * A vote for an earlier ring does not count, and ends no wait. But a NO withdraws the vote: an upstream
-     * device confirms it to the arbiter in any case.
+     * A YES for another ring does not count, and does not end the wait for the device. But a NO still
+     * withdraws the vote, because an upstream device confirms the NO to the arbiter even if this poll fails.
      */
     if (!totem_ring_equal(&ring_id, &vq->ring_id)) {
         if (!vote && check_registered(vq, name) == CS_ERROR_OK)

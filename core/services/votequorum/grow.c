@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node joins whose votes are not among the expected votes: it is new to the cluster, or the expected votes
- * were lowered while it was away. It must not take the place of a node that is only cut off: if three nodes
- * split into {1,2} and {3}, and node 4 joins node 3, both sides have two of three votes.
+ * Handles a joining node whose votes are not included in the expected votes. Either it is new to the cluster,
+ * or the expected votes were lowered while it was away. It must not take the place of a node that is only cut
+ * off: if three nodes split into {1,2} and {3}, and node 4 joins node 3, both sides have two of three votes.
  *
  * So the expected votes rise to the votes of all nodes that have been members since they were last lowered,
  * whether or not they were members at the same time. A majority of n votes and a majority of these n plus one
@@ -33,10 +33,12 @@ static uint32_t counted_votes(const struct votequorum *vq)
 }
 
 /*
- * With last_man_standing, a majority of the previous ring may be quorate by itself. A node that leaves it can
- * form a second majority with the nodes that were given up. wait_for_all prevents that if the node loses its
- * quorum first, so it must also wait if it meets them at once. Its own expected votes do not matter, because
- * each node lowers them by its own timer.
+ * With last_man_standing and wait_for_all, makes this node wait if it has left the majority of its previous
+ * ring and joined other nodes.
+ *
+ * That majority may still be quorate. Meanwhile, this node could form a second majority with nodes that
+ * dropped out earlier. wait_for_all prevents that if this node loses quorum first, but not if it meets those
+ * nodes at once. We cannot go by our own expected votes, because each node lowers them on its own timer.
  */
 static void wait_if_outvoted(struct votequorum *vq)
 {
@@ -46,7 +48,10 @@ static void wait_if_outvoted(struct votequorum *vq)
     if (!view.options->last_man_standing || !view.options->wait_for_all ||
         node_set_is_subset(&vq->members, &vq->previous))
         return;
-    /* One absent node can be quorate only by a tie-breaker. */
+    /*
+     * There is no danger if only one node is absent, because a single node can be quorate only by a
+     * tie-breaker.
+     */
     if (view.options->tie_breaker == VOTEQUORUM_TIE_BREAKER_NONE && vq->members.count + 1 == vq->listed.count)
         return;
     for (uint32_t i = 0; i < vq->previous.count; i++) {

@@ -10,7 +10,7 @@
  * votequorum_check asserts these invariants:
  *   - Nodes are sorted by ID, without duplicates, and this node is among them as a member.
  *   - This node's QUORATE and WAITING flags match its state.
- *   - A device that votes is alive, one that is alive is registered, and one that is registered has a name.
+ *   - A voting device is alive, a live device is registered, and a registered device has a name.
  */
 #ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_MACHINE_H
 #define QUORATE_CORE_SERVICES_VOTEQUORUM_MACHINE_H
@@ -66,7 +66,7 @@ struct votequorum {
     struct votequorum_config_node *node_list;
     size_t node_list_count;
     struct node_set listed;
-    struct node_set informed; /* listed nodes that have read the list too */
+    struct node_set informed; /* the listed nodes that have loaded the new list too */
     /*
      * The expected votes from before nodes were removed from the list, while those nodes may still be
      * running. Otherwise 0.
@@ -89,14 +89,14 @@ struct votequorum {
     uint64_t window_end_ms; /* the end of last_man_standing_window, or SERVICE_NEVER */
 
     /* The device. */
-    char device_name[VOTEQUORUM_NAME_SIZE]; /* empty: none is known */
+    char device_name[VOTEQUORUM_NAME_SIZE]; /* "" if no device is known */
     bool master_wins;                       /* as last set by the device, which may have exited since */
     bool device_is_awaited;                 /* the synchronisation waits for the device's poll */
     uint64_t device_deadline_ms;
     /* Until this time, the device's polls count as NO; see votequorum_was_paused(). */
     uint64_t polls_stale_until_ms;
     bool registering;          /* this node's registration is under way */
-    uint64_t registering_conn; /* the requesting client; 0: it has disconnected */
+    uint64_t registering_conn; /* the requesting client, or 0 if it has disconnected */
     char registering_name[VOTEQUORUM_NAME_SIZE];
 
     /* Our own NODE_INFO was out of date when it was delivered, and a newer message has been sent. */
@@ -147,7 +147,7 @@ void votequorum_on_list(struct votequorum *vq, const struct votequorum_config *c
                         uint32_t expected_votes);
 /* Notes the expected votes that a member reports, which show whether it has read the new node list. */
 void votequorum_on_told_expected(struct votequorum *vq, uint32_t node_id, uint32_t expected_votes);
-/* Announces the configured expected votes if that is safe; else returns false. */
+/* Announces the configured expected votes, if that is safe. Returns false if it is not safe yet. */
 bool votequorum_end_shrink(struct votequorum *vq);
 /* Like votequorum_end_shrink(), but logs why the expected votes cannot fall yet. */
 void votequorum_settle_shrink(struct votequorum *vq);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The output of a step: messages to all nodes, events for clients and the service quorum, keys. */
+/*
+ * Produces the output of a step: messages to all nodes, events for clients, reports to the quorum service,
+ * and cmap keys.
+ */
 #include <string.h>
 
 #include "core/services/ipc_wire.h"
@@ -127,7 +130,7 @@ void votequorum_report(struct votequorum *vq)
 
 bool votequorum_suspend(struct votequorum *vq, struct outbox *out)
 {
-    /* During a synchronisation, the count can differ from the last report. */
+    /* Check the last report too, because during a synchronisation it can differ from the current count. */
     bool was_shown = votequorum_shows_quorate(vq) || quorum_is_quorate(vq->surroundings.quorum);
 
     vq->out = out;

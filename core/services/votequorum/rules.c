@@ -126,7 +126,10 @@ bool votequorum_wins_tie(const struct votequorum_view *view)
     return false;
 }
 
-/* Returns a node's rank. The node with the smallest rank decides a tie; UINT64_MAX never does. */
+/*
+ * Returns a node's rank. The node with the smallest rank decides a tie. A node that is not in the
+ * tie-breaker's list gets UINT64_MAX.
+ */
 static uint64_t rank(const struct votequorum_options *options, uint32_t node_id)
 {
     if (options->tie_breaker == VOTEQUORUM_TIE_BREAKER_LOWEST)
@@ -154,9 +157,9 @@ bool votequorum_ring_has_other_tie_breaker(const struct votequorum_view *view)
 }
 
 /*
- * Returns whether the other partition might also win the tie. A member that has been away may have formed a
- * majority with the other partition. That partition then breaks ties by the best node of that majority, which
- * is one of its own unless the member outranks them all.
+ * Returns whether the other partition might also win the tie. While one of our members was away, it may have
+ * formed a majority with that partition. The other partition then uses the best-ranked node of that majority
+ * as its tie-breaker. So it may win, unless our member outranks all of its nodes.
  */
 static bool rival_may_win_tie(const struct votequorum_view *view)
 {
@@ -186,9 +189,9 @@ bool votequorum_starts_window(const struct votequorum_view *view)
 }
 
 /*
- * Returns whether we have exactly half of the votes, after a loss that leaves room for no more than one other
- * partition of that size. The upstream daemon rounds an odd sum down, although the other side may then have a
- * majority.
+ * Returns whether there is a tie. We must have exactly half of the expected votes, and fewer nodes than the
+ * quorum must have left. Upstream's daemon also accepts half of an odd sum, rounded down, although the other
+ * side may then have a majority.
  */
 static bool is_tie(const struct votequorum_view *view, uint64_t total_votes, uint64_t own_expected,
                    uint64_t quorum)

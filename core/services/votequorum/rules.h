@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Is this node quorate? The rules of votequorum as pure functions of a view of the cluster
- * (docs/spec/votequorum.md section 3). The machine of votequorum.h makes the view, asks, and acts.
+ * Decides whether this node is quorate. These are votequorum's rules, written as pure functions of a view of
+ * the cluster (docs/spec/votequorum.md section 3). The machine of votequorum.h builds the view, and acts on
+ * the result.
  *
- * All sums are taken in 64 bits, so that no number of votes wraps; what does not fit the 32 bits that clients
- * and peers have room for is shown as the largest that does.
+ * All sums are taken in 64 bits, so that no number of votes wraps. Clients and peers have only 32 bits, so
+ * they see any larger number as UINT32_MAX.
  *
- * The rules in words. "Voters" are the nodes in the membership that have sent their votes, T the sum of their
- * votes and of the device's if our own device casts its vote, N their number, the device counted likewise.
+ * The rules in words. "Voters" are the nodes in the membership that have sent their votes. T is the sum of
+ * their votes, and N is their number. Both include the device if our own device casts its vote.
  *
  *  expected     Our expected votes rise to the votes of all voters and of the device (whether it votes or
  *               not). When it is asked to count by nodes, everybody's expected votes become the number of
@@ -52,7 +53,7 @@ struct votequorum_view {
     const struct votequorum_voter *voters;
     size_t voter_count;
     size_t own;            /* index of this node among the voters */
-    uint32_t device_votes; /* 0: there is no device */
+    uint32_t device_votes; /* 0 if there is no device */
     uint32_t quorum;       /* the quorum before this decision */
     bool waiting;          /* the node is waiting because of wait_for_all */
     bool master_wins;      /* as last set by this node's device */
@@ -105,23 +106,23 @@ struct votequorum_verdict votequorum_decide(const struct votequorum_view *view,
 uint32_t votequorum_total_votes(const struct votequorum_view *view, bool device_casts_vote);
 
 /*
- * Returns the quorum if the highest expected votes were `expected_votes` (0: unchanged) and the quorum were
- * allowed to fall.
+ * Returns what the quorum would be with these expected votes, if it were allowed to fall. Pass 0 to use the
+ * current expected votes.
  */
 uint32_t votequorum_quorum_if(const struct votequorum_view *view, uint32_t expected_votes);
 
 /* Returns the highest expected votes of any voter, or 0 if there are no voters. */
 uint32_t votequorum_highest_expected(const struct votequorum_view *view);
 
-/* Does this partition win the tie, now that half of the votes are lost? */
+/* Returns whether the tie-breaker favours view->members. It does not check that there is a tie. */
 bool votequorum_wins_tie(const struct votequorum_view *view);
 
-/* Would another node break ties if this ring counted as a majority? */
+/* Returns whether the tie-breaker node of the current ring differs from that of `quorate_with`. */
 bool votequorum_ring_has_other_tie_breaker(const struct votequorum_view *view);
 
 /*
- * Does a change of the membership from `previous` to `members` start the window of last_man_standing?
- * `quorum` and the remembered nodes are those of before the change.
+ * Returns whether the change from `previous` to `members` starts the window of last_man_standing. In `view`,
+ * the quorum and the remembered node IDs must still be those from before the change.
  */
 bool votequorum_starts_window(const struct votequorum_view *view);
 

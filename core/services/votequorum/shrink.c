@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A reload removes nodes from the node list. They may keep running, without contact to the listed ones, and
- * use the old list; so the expected votes must not fall to the configured value at once. They fall when
+ * Handles a reload that removes nodes from the node list. The removed nodes may keep running with the old
+ * list, cut off from the listed nodes. So the expected votes must not fall to the configured value at once.
+ * They fall when
  *
- *  - all members of the ring are listed, and have more than half of the configured votes: two rings cannot
- *    both fall;
+ *  - all members of the ring are listed, and have more than half of the configured votes, so that two rings
+ *    cannot both lower their expected votes;
  *  - all listed nodes have read the new list, because they were in the ring when it was loaded or have
- *    started since: so no node takes the lower number to an unlisted one;
+ *    started since, so that no node passes the lower number on to an unlisted node;
  *  - all other nodes together, except those that were stopped cleanly, could not be quorate by the old
  *    expected votes.
  *

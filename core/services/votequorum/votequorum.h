@@ -16,14 +16,15 @@
  *   yes           | ACTIVATE | at once; -> no             | always
  *
  * Only the node itself decides its own vote. The upstream daemon takes its own flags, even that of a vote
- * cast by the device, from its own broadcasts as they come back; one that waited for the token when the ring
- * was partitioned comes back on the next ring and turns a withdrawn vote on again (docs/spec/observed.md,
- * "relapse"). Here only local events, a poll, a timeout or the end of the device, change this node's flags;
- * its own broadcast coming back is merely an occasion to recount. If that broadcast is out of date, a new one
- * follows, so that peers do not keep the old state either. A withdrawn vote stops counting at once, not when
- * the ring has delivered the message: there may no longer be a ring. There is one exception: expected votes
- * in an own broadcast that are higher than those announced by another node meanwhile are adopted, since the
- * peers adopt them too, and reloading the configuration only announces changes.
+ * cast by the device, from its own broadcasts as they come back. If a broadcast was waiting for the token
+ * when the ring split, it comes back in the next ring, and turns a withdrawn vote on again
+ * (docs/spec/observed.md, "relapse"). Here, only local events change this node's flags: a poll, a timeout, or
+ * the device unregistering. The return of our own broadcast only triggers a recount. If that broadcast is out
+ * of date, a new one follows, so that peers do not keep the old state either. A withdrawn vote stops counting
+ * at once, not when the ring has delivered the message: there may no longer be a ring. The expected votes are
+ * the one exception. If our own broadcast has a higher number than another node has announced meanwhile, we
+ * adopt the higher number, because the peers do. A reload would not repair a mismatch, since it announces
+ * only changes.
  */
 #ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_VOTEQUORUM_H
 #define QUORATE_CORE_SERVICES_VOTEQUORUM_VOTEQUORUM_H
@@ -42,7 +43,7 @@
 /* A node's state, numbered as in libvotequorum. */
 enum votequorum_node_state { VOTEQUORUM_MEMBER = 1, VOTEQUORUM_DEAD = 2, VOTEQUORUM_LEAVING = 3 };
 
-/* The values are request ids. */
+/* The requests of libvotequorum. The values are their IDs on the wire. */
 enum votequorum_request_type {
     VOTEQUORUM_GET_INFO,
     VOTEQUORUM_SET_EXPECTED,
@@ -113,20 +114,21 @@ void votequorum_cancel_wait(struct votequorum *vq, struct outbox *out);
  */
 bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms);
 /*
- * Clients see "not quorate" until votequorum_resume. The count and the messages to other nodes do not
- * change, so wait_for_all does not start again. Returns whether clients saw "quorate" until now.
+ * Suspends quorum: clients see "not quorate" until votequorum_resume(). The count and the messages to other
+ * nodes do not change, so wait_for_all does not start again. Returns whether clients saw "quorate" until now.
  */
 bool votequorum_suspend(struct votequorum *vq, struct outbox *out);
 /*
- * The ring has broken, and the next one has not formed yet. Until then last_man_standing lowers nothing. A
- * node that is not quorate is suspended, so that the ring's late messages cannot make it quorate.
+ * Reports that the ring has broken. Until the next ring forms, last_man_standing does not lower the expected
+ * votes. If this node is not quorate, it is also suspended, so that late messages from the old ring cannot
+ * make it quorate.
  */
 void votequorum_on_ring_gone(struct votequorum *vq);
 /* Ends a suspension. Call it before SERVICE_EV_SYNC_ACTIVATE, which tells the clients. */
 void votequorum_resume(struct votequorum *vq);
 /*
- * Whether the newest ring reaches the quorum without another message: with the nodes that remain in it, and
- * the vote that this node's device has cast for it.
+ * Returns whether the newest ring already has enough votes for quorum. It counts the members whose votes are
+ * known, and this node's device if it has voted for this ring.
  */
 bool votequorum_ring_has_votes(const struct votequorum *vq);
 /*
@@ -136,18 +138,21 @@ bool votequorum_ring_has_votes(const struct votequorum *vq);
 bool votequorum_partition_has_quorum(struct votequorum *vq, const struct node_set *partition,
                                      bool with_device);
 /*
- * Returns whether the last synchronised ring had members besides `present`, and `present` has no quorum
- * without them and the device.
+ * Returns whether the nodes in `present` depend on others for quorum. That is so if the last synchronised
+ * ring had further members, and `present` has no quorum by itself, not counting the device.
  */
 bool votequorum_needs_others(struct votequorum *vq, const struct node_set *present);
-/* Returns quorum.device.sync_timeout while the device casts its vote, even for an earlier ring; else 0. */
+/*
+ * Returns quorum.device.sync_timeout if the device casts its vote, even for an earlier ring. Otherwise
+ * returns 0.
+ */
 uint32_t votequorum_device_wait_ms(const struct votequorum *vq);
 /* Notes that a member has announced a clean shutdown. */
 void votequorum_peer_ends(struct votequorum *vq, uint32_t node_id);
 /* Prepares a clean shutdown. The caller must send the resulting messages before it leaves the ring. */
 void votequorum_shutdown(struct votequorum *vq, struct outbox *out);
 
-/* Asserts the invariants (tests, simulator, fuzzers). */
+/* Asserts the invariants. It is meant for tests, the simulator and fuzzers. */
 void votequorum_check(const struct votequorum *vq);
 bool votequorum_is_quorate(const struct votequorum *vq);
 

@@ -3,10 +3,10 @@
  * The four messages between votequorum services (service 5), starting at the exec header
  * (docs/spec/totem-wire.md sections 8.1 and 8.3). Pure; owns nothing.
  *
- * A sender writes in the byte order of its machine, and a receiver knows that order from the Totem header:
- * both are supported for both directions. A message that is shorter than its layout, has a wrong size in the
- * header, an unknown operation or an unterminated name is refused as a whole. Bytes after the layout, which
- * newer releases may add, are ignored, as is the padding, which upstream nodes leave uninitialised.
+ * A sender writes in the byte order of its machine, and a receiver knows that order from the Totem header.
+ * This code can read and write both byte orders. A message that is shorter than its layout, has a wrong size
+ * in the header, an unknown operation or an unterminated name is refused as a whole. Bytes after the layout,
+ * which newer releases may add, are ignored, as is the padding, which upstream nodes leave uninitialised.
  */
 #ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_WIRE_H
 #define QUORATE_CORE_SERVICES_VOTEQUORUM_WIRE_H
@@ -41,7 +41,7 @@ enum votequorum_message_type {
     VOTEQUORUM_DEVICE_RENAME = 3
 };
 
-/* The values are those on the wire. */
+/* What an announcement changes. The values are used on the wire. */
 enum votequorum_announcement {
     VOTEQUORUM_ANNOUNCE_EXPECTED = 1, /* expected votes of the cluster */
     VOTEQUORUM_ANNOUNCE_VOTES = 2,    /* votes of one node */
@@ -52,7 +52,7 @@ struct votequorum_message {
     enum votequorum_message_type type;
     union {
         struct {
-            uint32_t node_id; /* 0: the quorum device, of which only the votes count */
+            uint32_t node_id; /* 0 means the quorum device; only `votes` matters then */
             uint32_t votes;
             uint32_t expected_votes;
             uint32_t flags; /* enum votequorum_node_flag, and perhaps bits we do not know */
@@ -64,7 +64,7 @@ struct votequorum_message {
             uint32_t value;
         } announcement;
         struct {
-            bool registers; /* false: unregisters */
+            bool registers; /* false if the device unregisters */
             char name[VOTEQUORUM_NAME_SIZE];
         } registration;
         struct {

@@ -100,7 +100,10 @@ static enum q_err load(struct knet_crypto *crypto, const struct core_config *con
                        struct knet_handle_crypto_cfg *settings, struct q_failure *why)
 {
     uint8_t slot = crypto->slot == 1 ? 2 : 1;
-    /* Without encryption the settings are empty, and erase a key that was loaded but never used. */
+    /*
+     * If encryption is being turned off, write the empty settings only to erase a key that was loaded but
+     * never used.
+     */
     bool has_unused = crypto->phase == KNET_CRYPTO_LOADED && crypto->other_slot != 0;
     enum q_err err = is_on(config) || has_unused ? set_slot(crypto, slot, settings, why) : Q_OK;
 
@@ -155,7 +158,7 @@ enum q_err knet_crypto_load(struct knet_crypto *crypto, const struct core_config
         }
     } else if (err == Q_OK && (crypto->phase != KNET_CRYPTO_LOADED ||
                                memcmp(digest, crypto->next_digest, sizeof(digest)) != 0)) {
-        /* The new key needs the slot of the previous one. */
+        /* Discard the former key now, because the new key needs its slot. */
         loop_timer_set(&crypto->timer, LOOP_TIMER_NEVER);
         if (crypto->phase == KNET_CRYPTO_USED)
             forget_former(crypto);

@@ -31,7 +31,7 @@ struct knet {
     knet_handle_t handle;
     int data_fd;
     bool is_listening;
-    int reachable_fd; /* an eventfd from libknet's threads to the loop; -1: none */
+    int reachable_fd; /* an eventfd by which libknet's threads wake the loop, or -1 */
     struct knet_log log;
     struct knet_links links;
     struct knet_quirks quirks;
@@ -67,7 +67,10 @@ static int find_destination(void *context, const unsigned char *bytes, ssize_t s
     return 0;
 }
 
-/* Logs errors of the socket between libknet and this process; neither end closes it before shutdown. */
+/*
+ * Logs an error on the socket between libknet and this process. None is expected, because neither end closes
+ * the socket before shutdown.
+ */
 static void on_socket_error(void *context, int fd, int8_t channel, uint8_t direction, int error,
                             int error_number)
 {
@@ -234,7 +237,10 @@ static enum q_err set_compression(struct knet *k, const struct totem_settings *t
     return Q_OK;
 }
 
-/* Unchanged settings are left alone: libknet would measure each path again. */
+/*
+ * Passes the changed settings to libknet. It skips unchanged settings, because libknet would measure each
+ * path's MTU again.
+ */
 static enum q_err set_settings(struct knet *k, const struct totem_settings *totem, struct q_failure *why)
 {
     unsigned interval_s = 0;
@@ -262,7 +268,8 @@ static void set_local(struct knet *k, const struct core_config *config)
 }
 
 /*
- * Sets libknet's log levels where they differ. Each change waits for all its threads (docs/spec/observed.md).
+ * Sets libknet's log levels, but only those that differ. A change may have to wait for a path MTU measurement
+ * (docs/spec/observed.md).
  */
 static void set_log_level(struct knet *k)
 {
@@ -333,7 +340,7 @@ static void crypto_forget(struct transport *transport)
 
 /* ---- begin and end ---- */
 
-/* Shuts libknet down. Switching off forwarding first waits until the queued datagrams are sent. */
+/* Shuts libknet down. It first switches off forwarding, which waits until the queued datagrams are sent. */
 static void knet_close(struct transport *transport)
 {
     struct knet *k = (struct knet *)transport;

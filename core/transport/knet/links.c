@@ -88,7 +88,7 @@ bool knet_links_status(const struct knet_links *links, const struct knet_host *h
 
 /* ---- steps that can fail ---- */
 
-/* One round of changes: only the first error is reported. */
+/* The state of one round of changes. Only the round's first error is reported. */
 struct round {
     struct knet_links *links;
     uint8_t policy;
@@ -133,7 +133,7 @@ static void remove_host(struct round *round, struct knet_host *host)
 
 /* ---- setting up ---- */
 
-/* IPv6 link-local addresses need the interface. */
+/* Returns the index of the interface that has an IPv6 address, or 0. Link-local addresses need that index. */
 static uint32_t interface_of(const struct conf_address *address)
 {
     uint32_t index = 0;
@@ -190,9 +190,9 @@ static size_t count_links(const struct knet_host *host, const struct knet_host *
 }
 
 /*
- * Whether the node goes on without a link whose socket libknet cannot open. Like upstream, it always does if
- * the host lacks SCTP or IPv6. Other errors, such as a port in use, must not keep the node from running on
- * its other links either, but a reload that adds such a link is refused.
+ * Returns whether to continue without a link whose socket libknet cannot open. Like upstream, we always do if
+ * the host lacks SCTP or IPv6. After other errors, such as a port in use, we continue only if the peer has
+ * further links. Even then, a reload that adds such a link is refused.
  */
 static bool may_leave_out(const struct round *round, const struct knet_host *host, size_t link,
                           const struct knet_host *wanted, int error)
@@ -204,7 +204,7 @@ static bool may_leave_out(const struct round *round, const struct knet_host *hos
     return (is_start || host->links[link].is_left_out) && count_links(wanted, wanted) > 1;
 }
 
-/* A link that cannot be set up completely is removed again. */
+/* Sets up a link to a host. If any step fails, the link is removed again. */
 static void add_link(struct round *round, struct knet_host *host, size_t link,
                      const struct knet_host *wanted_host)
 {
@@ -269,7 +269,7 @@ static const uint8_t policies[] = {[CORE_LINK_PASSIVE] = KNET_LINK_POLICY_PASSIV
 
 /* ---- a change ---- */
 
-/* Returns the union of existing and wanted hosts, ascending; NULL: no memory. */
+/* Returns a new array of all existing and wanted hosts, sorted by ID. Returns NULL if memory runs out. */
 static struct knet_host *merge(const struct knet_links *links, size_t *count)
 {
     struct knet_host *hosts = calloc(links->host_count + links->wanted_count + 1, sizeof(hosts[0]));

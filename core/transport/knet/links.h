@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The hosts of a knet handle and the links to each of them: makes them match the configuration, at the start
- * and when it changes, by comparing it with the present state. Embedded in the transport, owns the tables.
- * This node is not among the hosts: nothing comes back to it.
+ * Makes the hosts and links of a knet handle match the configuration, at startup and at each reload. The
+ * transport embeds the state, which owns its tables. This node is not among the hosts, because it sends
+ * nothing to itself through libknet.
  *
  * A change has two phases, so that a configuration that libknet refuses does not disturb working links:
  *

@@ -53,7 +53,7 @@ static void key_of(const struct knet_log_msg *message, char key[KNET_LOG_KEY_SIZ
     snprintf(key, KNET_LOG_KEY_SIZE, "%u %.*s", message->subsystem, length, message->msg);
 }
 
-/* Returns the entry for this message; a new one replaces the entry that has been silent for longest. */
+/* Finds or creates the entry for this message. A new entry replaces the one that was seen least recently. */
 static struct knet_log_repeat *find_repeat(struct knet_log *log, const char *key, uint64_t now_ms)
 {
     struct knet_log_repeat *oldest = &log->repeats[0];

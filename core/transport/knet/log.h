@@ -4,8 +4,8 @@
  * misconfigured node can cause a line per datagram, so there is a budget: lines beyond it are counted and
  * left out.
  *
- * libknet waits for room in its pipe, so a thread keeps the pipe empty and drops what does not fit into the
- * loop's queue.
+ * libknet blocks if its pipe is full, so our own thread keeps emptying the pipe. It drops what does not fit
+ * into the loop's queue.
  */
 #ifndef QUORATE_CORE_TRANSPORT_KNET_LOG_H
 #define QUORATE_CORE_TRANSPORT_KNET_LOG_H

@@ -36,9 +36,9 @@ __attribute__((constructor)) static void find_libc_sendmsg(void)
 }
 
 /*
- * Returns this thread's record of when the address began to refuse packets; 0 there means that it accepts
- * them. NULL: not an IP address. Addresses may share a record; at worst, each packet then waits for
- * SEND_TIMEOUT_MS.
+ * Returns a pointer to the time since which this thread's packets to the address have been refused. The time
+ * is 0 if packets are accepted. Returns NULL if the address is not an IP address. Several addresses may share
+ * a record; at worst, each packet then waits for SEND_TIMEOUT_MS.
  */
 static uint64_t *refused_since_ms(const struct sockaddr *address)
 {

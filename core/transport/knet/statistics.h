@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * libknet's counters as keys stats.knet.*, with the names and types of the upstream daemon. Called by the
- * transport.
+ * Publishes libknet's counters as the keys stats.knet.*, with the same names and types as upstream's daemon.
  */
 #ifndef QUORATE_CORE_TRANSPORT_KNET_STATISTICS_H
 #define QUORATE_CORE_TRANSPORT_KNET_STATISTICS_H

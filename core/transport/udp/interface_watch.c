@@ -51,7 +51,7 @@ static bool concerns(const struct interface_watch *watch, const struct nlmsghdr 
     }
 }
 
-/* Reads the kernel's messages; true: one concerns our interface, or some were lost. */
+/* Reads the kernel's messages. Returns true if any of them concerns our interface, or if some were lost. */
 static bool read_messages(const struct interface_watch *watch)
 {
     _Alignas(struct nlmsghdr) char buffer[16384];

@@ -24,7 +24,7 @@ struct interface_watch {
     void (*on_change)(void *context); /* called when `index` or `is_up` may have changed */
 };
 
-/* on_change is not called before the loop runs. */
+/* Starts watching, and reads the interface's current state. `on_change` is called only from the loop. */
 void interface_watch_init(struct interface_watch *watch, qb_loop_t *loop, const struct conf_address *address,
                           void (*on_change)(void *context), void *context);
 void interface_watch_fini(struct interface_watch *watch);

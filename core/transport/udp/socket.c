@@ -111,7 +111,7 @@ static int change_membership(int fd, const struct udp_place *place, const struct
                       sizeof(request));
 }
 
-/* Do not receive groups that only other sockets on this host have joined. */
+/* Keeps the socket from receiving multicast groups that only other sockets on this host have joined. */
 static void refuse_other_groups(int fd, const struct conf_address *group)
 {
     if (group->family == 4)

@@ -15,7 +15,7 @@ struct udp_place {
     struct conf_address address;
     uint16_t port;
     uint32_t interface_index; /* for link-local addresses and multicast groups */
-    uint8_t dscp;             /* 0: the system's default */
+    uint8_t dscp;             /* 0 selects the system's default */
 };
 
 /*

@@ -43,7 +43,7 @@ struct udp {
     bool has_group;         /* true for udp, false for udpu */
     struct udp_place place; /* this node's address and port */
     struct interface_watch watch;
-    struct loop_timer reopen_timer; /* retries, in case another process had the port */
+    struct loop_timer reopen_timer; /* retries opening the sockets after a failure */
     int reopen_error;               /* errno of the last attempt to open the sockets */
     int fd;                         /* bound to `place`; -1 while the interface is down */
     uint32_t frame_size;            /* size of the ring's frames, which is shown as the link's MTU */
@@ -72,7 +72,7 @@ static int compare_peers(const void *a, const void *b)
     return (left->node_id > right->node_id) - (left->node_id < right->node_id);
 }
 
-/* The socket and all addresses of a link have the same family. */
+/* Compares two addresses by their bytes. All addresses on a link have the same family. */
 static int compare_addresses(const void *a, const void *b)
 {
     const struct conf_address *left = a, *right = b;
@@ -128,7 +128,10 @@ static enum q_err reconfigure(struct transport *transport, const struct core_con
     return apply(transport, &next->totem, why);
 }
 
-/* As in the upstream daemon, a link has only one address; the membership shows who is reachable. */
+/*
+ * Fills in a node's link status. As in upstream's daemon, it shows only that node's address. UDP cannot tell
+ * whether a node is reachable, so the cfg service takes that from the membership.
+ */
 static void get_links(struct transport *transport, struct node_link_status *status)
 {
     const struct udp *u = (const struct udp *)transport;
@@ -156,7 +159,10 @@ static void on_datagram(void *context, const uint8_t *bytes, size_t size,
     ip_address_from_sockaddr(source, &address);
     sender = bsearch(&address, u->listed, u->peer_count, sizeof(address), compare_addresses);
     if (sender == NULL) {
-        /* This node's own broadcasts come back to it. */
+        /*
+         * Drop a datagram from an unlisted address if so configured. Always drop our own broadcasts, which
+         * come back to us.
+         */
         if (u->block_unlisted || conf_address_equal(&address, &u->place.address)) {
             u->unlisted_count++;
             return;
@@ -242,10 +248,13 @@ static bool open_group(struct udp *u)
     return transport_listen(&u->transport, u->group_fd, on_readable);
 }
 
-/* Returns 0, or an error number; in that case nothing stays open. */
+/* Opens the sockets. Returns 0 on success. On failure, closes them all and returns an error number. */
 static int open_sockets(struct udp *u)
 {
-    /* Link-local addresses belong to an interface, which may have a different number when it comes back. */
+    /*
+     * Rebuild the peers' socket addresses. Link-local addresses include the interface's index, which may have
+     * changed while the interface was gone.
+     */
     u->place.interface_index = u->watch.index;
     for (size_t i = 0; i < u->peer_count; i++)
         set_endpoint(u, &u->peers[i]);
@@ -283,7 +292,10 @@ static void on_interface_change(void *context)
         log_state(u, LOG_WARNING, "is unavailable because its interface is down",
                   "this node is alone until it comes back");
     } else if (u->group_fd >= 0) {
-        /* An interface that briefly lost its addresses has also lost its group memberships. */
+        /*
+         * Join the group again, because an interface that briefly lost its addresses has also lost its
+         * memberships.
+         */
         udp_socket_join_again(u->group_fd, &u->place, &u->group.address);
     }
     if (u->fd >= 0 || !u->watch.is_up)
@@ -323,7 +335,10 @@ static enum q_err udp_open(struct transport *transport, const struct core_config
     if (u->has_group && receive_batch_init(&u->tokens) != Q_OK)
         return Q_ERR_NO_MEMORY;
     (void)reconfigure(transport, config, why);
-    /* An address may also exist without being usable yet: IPv6 looks for duplicates first. */
+    /*
+     * Treat EADDRNOTAVAIL like an interface that is down. A new IPv6 address is unusable until duplicate
+     * address detection has finished.
+     */
     error = u->watch.is_up ? open_sockets(u) : EADDRNOTAVAIL;
     if (error == EADDRNOTAVAIL)
         log_state(u, LOG_WARNING, "is unavailable because its interface is down",
