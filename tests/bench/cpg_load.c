@@ -25,7 +25,7 @@
 static struct {
     uint32_t members;
     uint64_t delivered, delivered_bytes;
-    uint64_t own_seen; /* own messages that came back */
+    uint64_t own_seen; /* how many of this client's messages have come back */
     uint32_t own_id, own_pid;
 } now;
 
@@ -165,8 +165,8 @@ static void lone(cpg_handle_t handle, const char *bytes, size_t size, uint64_t s
 }
 
 /*
- * Sends a message every PACE_NS, whether or not the last one has come back. A refused one is not repeated.
- * Runs for three periods of `seconds`, and reports the messages of the second.
+ * Sends a message every PACE_NS, whether or not the previous message has come back. A refused message is not
+ * repeated. Runs for three periods of `seconds` each, and reports only on the middle period.
  */
 static void paced(cpg_handle_t handle, const char *bytes, size_t size, uint64_t seconds)
 {
@@ -222,7 +222,9 @@ static cpg_handle_t join(uint32_t members)
         error = cpg_local_get(handle, &now.own_id);
     if (error != CS_OK)
         fail("cpg_initialize", error);
-    /* The core accepts no members while it synchronises, and cannot say when it does again. */
+    /*
+     * Retry the join: the core accepts no members while it synchronises, and does not signal when it is done.
+     */
     while ((error = cpg_join(handle, &group)) == CS_ERR_TRY_AGAIN)
         usleep(10000);
     if (error != CS_OK)

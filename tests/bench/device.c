@@ -53,7 +53,10 @@ static void fail(struct fleet *fleet, struct device *device, const char *why)
 {
     if (device->state == DEVICE_FAILED)
         return;
-    /* Devices that can wait are served last here, so the arbiter may drop them as stalled. They retry. */
+    /*
+     * The load generator serves devices with can_wait last, so the arbiter may drop them as stalled. Such a
+     * device reconnects instead of failing.
+     */
     device->tries_again =
         device->can_wait && (device->state == DEVICE_HANDSHAKE || device->state == DEVICE_INIT);
     if (!device->tries_again && fleet->failed++ < FAILURES_SHOWN)
@@ -295,7 +298,8 @@ static void start_tls(struct fleet *fleet, struct device *device)
     else if (!send_prepared_hello(device))
         fail(fleet, device, "the ClientHello could not be sent at once");
     /*
-     * The ClientHello is still sent at once, because the test is whether the arbiter prefers urgent devices.
+     * Lower the device's priority only for later events. Its ClientHello must go out at once, because we test
+     * whether the arbiter itself prefers urgent devices.
      */
     if (device->can_wait)
         move(fleet, device, fleet->epoll_fd, fleet->low_priority_epoll_fd);

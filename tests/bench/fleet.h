@@ -84,7 +84,10 @@ struct fleet_options {
 struct fleet {
     struct fleet_options options;
     int epoll_fd;
-    /* The devices that can wait are served last, since on separate hosts they would not delay the others. */
+    /*
+     * The epoll set for devices with can_wait. It is served last, because on separate hosts those devices
+     * would not delay the others.
+     */
     int low_priority_epoll_fd;
     SSL_CTX *tls;
     EVP_PKEY *cluster_key;

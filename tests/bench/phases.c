@@ -64,7 +64,8 @@ static void run_connect(struct fleet *fleet, const struct phase_limits *limits, 
 /* ---- takeover: the nodes of a dead arbiter arrive, as our devices do ---- */
 
 /*
- * A device changes arbiters when its last answered echo is half a lease old. The other half is its deadline.
+ * A device changes arbiters when its last answered echo is half a lease old. That leaves it the other half of
+ * the lease to get its vote from the new arbiter.
  */
 #define ECHO_INTERVAL_NS (NS_PER_S / 2)
 #define HALF_LEASE_NS (NS_PER_S * 5 / 4)
@@ -313,7 +314,10 @@ static void run_storm(struct fleet *fleet, const struct phase_limits *limits, un
 /* ---- rush: all but a few clusters lose their connections and come back at once; the few go on voting
  * ---- */
 
-/* A separate process simulates the crowd, so that its handshakes do not delay the voters' messages. */
+/*
+ * Forks a process that reconnects the crowd (see phases.h). It is a separate process so that the crowd's
+ * handshakes do not delay the voters' messages.
+ */
 static pid_t start_crowd(struct fleet *fleet, const struct phase_limits *limits, unsigned voters,
                          bool one_address)
 {
@@ -386,7 +390,10 @@ static void run_rush(struct fleet *fleet, const struct phase_limits *limits, uns
 
         change_alone(fleet, cluster, true, first, end_ns, &votes);
         change_alone(fleet, cluster, false, first, end_ns, &votes);
-        /* Only if the crowd shares one address can the arbiter tell a reconnecting voter from the crowd. */
+        /*
+         * Measure a voter's reconnection only if the crowd shares one address. Otherwise the arbiter cannot
+         * tell the voter from the crowd.
+         */
         if (one_address)
             leave_and_return(fleet, &cluster->nodes[first], end_ns, tried == 1 ? &first_return : &returns);
         crowd_is_done = waitpid(crowd, NULL, WNOHANG | WUNTRACED) != 0;

@@ -12,7 +12,7 @@ struct samples {
     size_t capacity;
 };
 
-void samples_init(struct samples *samples, size_t capacity); /* exits without memory */
+void samples_init(struct samples *samples, size_t capacity); /* exits if out of memory */
 void samples_fini(struct samples *samples);
 void samples_add(struct samples *samples, uint64_t ns); /* does nothing when full */
 

@@ -12,7 +12,7 @@
 void tls_client_init(struct fleet *fleet); /* exits on errors */
 void tls_client_fini(struct fleet *fleet);
 
-/* Creates a client session over `fd` with the certificate of that cluster. Exits without memory. */
+/* Creates a client session over `fd`, with the given cluster's certificate. Exits if out of memory. */
 SSL *tls_client_new(struct fleet *fleet, unsigned cluster_index, int fd);
 
 #endif

@@ -68,7 +68,8 @@ void cluster_on_vote(struct fleet *fleet, struct cluster *cluster, struct device
     const struct device *peer = &cluster->nodes[FLEET_NODES - device->node_id];
 
     /*
-     * If the peer is disconnected, its lease expires, and this node may get the vote despite the tie-breaker.
+     * Check an ACK only while the peer is connected. A disconnected peer's lease expires, and then this node
+     * may get the vote despite the tie-breaker.
      */
     if (device->vote != WIRE_VOTE_ACK || peer->state != DEVICE_READY)
         return;
