@@ -36,7 +36,7 @@ static char replaced[FACTS_TEXT_SIZE], replacement[FACTS_TEXT_SIZE];
 
 /* ---- words and numbers ---- */
 
-/* Takes the next word, which may be in double quotes; "" at the end. */
+/* Takes the next word, which may be in double quotes. Returns "" at the end of the line. */
 static char *word(char **rest)
 {
     bool is_quoted = **rest == '"';
@@ -441,7 +441,9 @@ static uint64_t weight_of(const struct node_facts *node)
     return weight;
 }
 
-/* Lets each device pass its probe's weight to the arbiter, which tells all of them. */
+/*
+ * Fills in the nodes' weights, as if each device had reported its weight and the arbiter had passed them on.
+ */
 static void share_weights(void)
 {
     struct wire_weights *all = &facts.device.weights;
@@ -475,7 +477,9 @@ static void on_probe(char *rest)
     share_weights();
 }
 
-/* Passes the present answer through the service log's writer to its reader. */
+/*
+ * Writes the probe's present answer to the service log, and reads the new lines into facts.service_history.
+ */
 static void record_services(void)
 {
     static struct service_history services = {.has_writer = true};

@@ -101,7 +101,10 @@ static void restart(struct alerts *alerts, uint64_t now_ms)
     q_buf_fini(&saved);
 }
 
-/* Lists the changes that the message only counts, unless there are very many. */
+/*
+ * Prints the changed alerts that the message counts but does not name. Prints nothing if there are 100 alerts
+ * or more.
+ */
 static void put_counted(const struct alerts *alerts, const struct notice *notice)
 {
     for (size_t i = 0; i < alerts->count && alerts->count < 100; i++) {
@@ -113,7 +116,10 @@ static void put_counted(const struct alerts *alerts, const struct notice *notice
     }
 }
 
-/* Prints the alerts of a long-running sender that polls every second. The last facts stay for 15 minutes. */
+/*
+ * Prints the alerts of a long-running sender that polls every second. After the last change of the facts, the
+ * sender runs for another 15 minutes.
+ */
 static void run_notify(char **words)
 {
     uint64_t start_ms = (uint64_t)facts.now * 1000;
