@@ -240,7 +240,7 @@ static void check_connect(struct agent_model *model, const struct agent_action *
 static void check_close(struct agent_model *model, const struct agent_action *action)
 {
     assert(model->line.stage >= LOOKUP && action->conn == model->line.conn);
-    /* A clean shutdown says that the vote is withdrawn, or has ended with the core. */
+    /* The agent may announce a clean shutdown only if its vote is withdrawn, or if the core has exited. */
     assert(!action->clean_shutdown || model->core_ended ||
            (model->shutting_down && (!model->has_ring || model->vote.done >= model->withdrawal)));
     end_session(model);

@@ -494,7 +494,7 @@ static void check_liveness(struct agent_model *model)
 {
     uint64_t bound_ms = model->now_ms + 5 * (uint64_t)model->config->timing.pause_ms_max;
 
-    /* Half a message from the arbiter would swallow what follows. */
+    /* Reconnect if the framer holds a partial message, which would swallow the messages that follow. */
     if (wire_framer_buffered(&framer) > 0 || framer.skip_remaining > 0)
         disconnect(model);
     if (model->core_hangs)

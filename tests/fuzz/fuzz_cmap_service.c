@@ -109,7 +109,10 @@ static uint64_t some_handle(struct run *run)
     return run->handles[world_take(&run->world) % HANDLES];
 }
 
-/* The handles of iterators and trackers are at the same offset. */
+/*
+ * Saves the handle if the latest answer has created an iterator or a tracker. Both answers have the handle at
+ * the same offset.
+ */
 static void remember_handle(struct run *run)
 {
     uint32_t id = ipc_get_u32(run->world.answer, 0);
@@ -132,10 +135,11 @@ static void fill_request(struct run *run, uint8_t *bytes, size_t *size)
         *size = 24;
     } else {
         put_name(world, bytes);
-        /* By request: a size, an increment or tracking flags. */
+        /* Depending on the request, this field is a size, an increment or the tracking flags. */
         ipc_put_u32(bytes, 280, world_take_number(world));
         ipc_put_u32(bytes, 284, world_take(world) > 250 ? UINT32_MAX : 0);
-        ipc_put_u32(bytes, 288, world_take(world)); /* by request: a value type or a cookie */
+        /* Depending on the request, this field is a value type or a cookie. */
+        ipc_put_u32(bytes, 288, world_take(world));
         *size = 296 + world_take_bytes(world, bytes + 296, world_take_number(world) % 64);
     }
 }

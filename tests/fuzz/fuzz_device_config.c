@@ -205,7 +205,7 @@ static void check_nodes(const struct agent_config *config)
     }
 }
 
-/* No wait has a length of zero, and a lease spans several echoes. */
+/* Checks that no interval is zero, and that a lease spans several echoes. */
 static void check_timing(const struct timing *timing, const struct device_limits *limits)
 {
     assert(is_within(timing->heartbeat_ms, limits->heartbeat_ms_min, limits->heartbeat_ms_max));
@@ -232,12 +232,12 @@ static void check_heuristics(const struct device_config *config, const struct de
         assert(heuristics->execs[i].name[0] != '\0' && strchr(heuristics->execs[i].name, '.') == NULL);
         assert(strchr(heuristics->execs[i].command, '\n') == NULL);
     }
-    /* Runs without a pause between them would keep the node busy. */
+    /* The interval must have its minimum length, or the heuristics would keep the node busy. */
     assert(heuristics->interval_ms >= limits->heuristics_interval_ms_min);
     assert(heuristics->timeout_ms >= 1 && heuristics->sync_timeout_ms >= 1);
 }
 
-/* An explicit value is used unchanged. */
+/* Checks that a key that is set explicitly is within its range, and is used unchanged. */
 static void check_explicit(const struct keys *keys, const char *name, uint64_t value, uint64_t minimum,
                            uint64_t maximum)
 {
@@ -328,7 +328,10 @@ static void answer(struct agent *agent, enum wire_type type)
     q_buf_fini(&bytes);
 }
 
-/* Runs an agent with this configuration until it has sent its node lists, and so every configured value. */
+/*
+ * Runs an agent with this configuration until it has sent its node lists. By then it has sent every
+ * configured value.
+ */
 static void check_agent(struct agent_config *config)
 {
     static const uint32_t members[] = {1, 2};

@@ -40,7 +40,7 @@ static void take_all(struct wire_framer *framer, struct q_buf *events)
     }
 }
 
-/* Returns how much of the stream was accepted. */
+/* Feeds bytes to the framer, and returns how many it has accepted. */
 static size_t feed(struct wire_framer *framer, const uint8_t *bytes, size_t size)
 {
     size_t room;

@@ -160,7 +160,7 @@ static void check_configured(const char *text)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char *text = malloc(size + 1); /* of the exact size, for the sanitizer */
+    char *text = malloc(size + 1); /* no spare bytes, so a sanitizer catches any overread */
 
     assert(text != NULL);
     if (size > 0)

@@ -305,7 +305,10 @@ static void note_membership(struct state *state, struct device *device)
     }
 }
 
-/* Confirming the newest NACK gives up a vote; an older confirmation means nothing. */
+/*
+ * Notes that the device has given up its vote, if `decoded` confirms its newest NACK. Confirmations of older
+ * votes are ignored.
+ */
 static void note_confirmation(struct device *device)
 {
     if (decoded.type == WIRE_VOTE_INFO_REPLY && wire_has_required(&decoded) &&
@@ -632,7 +635,7 @@ static void skip_message(struct state *state, struct device *device)
     }
 }
 
-/* A device connects and introduces itself as usual, so that inputs reach deep states quickly. */
+/* Connects a device and sends its usual first messages, so that inputs reach deep states quickly. */
 static void join(struct state *state, struct program *program, struct device *device)
 {
     struct program no_spoil = {NULL, 0};

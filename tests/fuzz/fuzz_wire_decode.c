@@ -39,7 +39,7 @@ static void check_accepted(size_t size)
     check_text(&message);
     wire_encode(&first, &message);
     assert(!first.failed && first.size <= size);
-    /* A body that held only unknown TLVs is empty now, which no receiver accepts. */
+    /* Skip a message that held only unknown TLVs. Its encoded body is empty, which no receiver accepts. */
     if (first.size > WIRE_HEADER_SIZE) {
         assert(wire_decode(q_buf_bytes(&first), first.size, &again));
         assert(again.type == message.type && again.present == message.present && again.seq == message.seq);
