@@ -31,7 +31,7 @@
 
 /* On x86 and ARM, this is the highest system call number that Linux 3.10 has. */
 #define LAST_CALL SYS_finit_module
-/* The private calls of 32-bit ARM, which are old, come after this number. */
+/* 32-bit ARM has private system calls above this number. They are old, so the filter allows them. */
 #define CALL_MAX 0xffff
 
 /*

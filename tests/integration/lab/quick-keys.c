@@ -16,7 +16,10 @@ EVP_PKEY *EVP_PKEY_Q_keygen(OSSL_LIB_CTX *library, const char *properties, const
     const char *curve = "P-256";
     va_list arguments;
 
-    /* OpenSSL 3.5 calls this function itself, for the hybrid key exchange of a TLS handshake. */
+    /*
+     * Pass other key types through, because OpenSSL 3.5 itself calls this function for the hybrid key
+     * exchange of a TLS handshake.
+     */
     if (strcmp(type, "EC") == 0) {
         va_start(arguments, type);
         curve = va_arg(arguments, const char *);
