@@ -51,7 +51,10 @@ static void test_several(uint64_t last)
     result(good, name, campaign.failure);
 }
 
-/* A campaign that never reaches the extended lease or the election would prove nothing about them. */
+/*
+ * Runs a campaign with --halves. It also fails if no run reaches an extended lease or an election, because it
+ * would then prove nothing about them.
+ */
 static void test_halves(uint64_t last, bool several)
 {
     struct campaign campaign = {.first = 1, .last = last, .jobs = 1, .halves = true, .several = several};
@@ -97,9 +100,11 @@ static struct sim_cluster *add_pair(struct world *world, uint32_t timeout_ms)
 }
 
 /*
- * Cluster 0 never recovers: only one of its two nodes runs, and the arbiter is never started. Cluster 1 is
- * switched off. Returns whether LIVENESS fails as soon as the bound of cluster 0 has passed.
- * `silent_loser_in`: the cluster with a loser that has fallen silent, or -1.
+ * Returns whether a cluster that never recovers violates LIVENESS as soon as its time is up.
+ *
+ * Cluster 0 never recovers, because only one of its two nodes runs and the arbiter is never started. Cluster
+ * 1 is switched off. `silent_loser_in` is the index of the cluster in which a losing node has fallen silent,
+ * or -1 for none.
  */
 static bool fails_on_time(uint32_t neighbour_timeout_ms, int silent_loser_in)
 {
@@ -128,7 +133,7 @@ static bool fails_on_time(uint32_t neighbour_timeout_ms, int silent_loser_in)
     return failed;
 }
 
-/* Tests the checker itself: what excuses one cluster must not excuse another. */
+/* Tests the checker itself. If one cluster gets more time to recover, the other clusters must not. */
 static void test_liveness_deadline(void)
 {
     result(fails_on_time(10000, -1), "a cluster that does not recover violates LIVENESS", "it was excused");
@@ -237,8 +242,8 @@ static void test_core_mutation(const char *mutation, uint64_t within)
 }
 
 /*
- * Tests the same mutations as model/model.pml. The search for a rare one starts at the seed that last showed
- * it.
+ * Tests the same mutations as model/model.pml. If few seeds expose a mutation, the search starts at a seed
+ * that has exposed it before.
  */
 static void test_halves_mutations(void)
 {
@@ -309,7 +314,10 @@ static void test_mutations(bool is_short)
         test_core_mutation("recovered", 400);
         test_core_mutation("device_gone", 1000);
         test_core_mutation("consensus_wait", 2000);
-        /* Only one seed in thousands shows these, so each search starts at the seed that last did. */
+        /*
+         * Only one seed in thousands exposes these mutations, so each search starts at a seed that has done
+         * so before.
+         */
         test_several_mutation_from("overtaking", 5807, 30000);
         test_mutation_from("told_ring", CORES_MODELLED, 12235, 30000, false);
         test_mutation_from("lease_start", CORES_MODELLED, 11061, 30000, true);

@@ -12,7 +12,10 @@
 
 #define ADMIN_WAIT_MS 60000 /* the administrator lets a wait of this length run out */
 
-/* The administrator also confirms that earlier arbiters are gone for good. */
+/*
+ * Records that the node was confirmed to be off. The administrator thereby also confirms that earlier
+ * arbiters are gone for good, so the spare host's record is cleared.
+ */
 static void note_confirmation(struct node *node)
 {
     check_on_node_off(node);
@@ -70,8 +73,8 @@ static bool switch_off_for(struct node *node, struct node *absent)
 }
 
 /*
- * Switches off the nodes that a node waits for because of its promise. If the node list has grown, the
- * promise lasts until all listed nodes have been in one ring.
+ * Switches off the nodes for which `node` waits because of its promise in a pre-election. If the node list
+ * has grown, that promise lasts until all listed nodes have been in one ring.
  */
 static bool attend_promise(struct node *node)
 {

@@ -12,8 +12,8 @@ void admin_confirm_off(struct node *node);
 void admin_confirm_off_on(struct node *peer, struct node *node);
 
 /*
- * Deals with nodes that wait for absent nodes after the last fault. Returns true if the administrator has
- * just ended such a wait, or is letting it run out.
+ * Lets the administrator help nodes that, after the last fault, still wait for absent nodes. Returns true if
+ * the administrator has just ended such a wait, or is letting it run out.
  */
 bool admin_attend(struct sim_cluster *cluster);
 

@@ -509,7 +509,7 @@ static void carry_out(struct arbiter_host *host, const struct arbiter_action *ac
     }
 }
 
-/* An event about one connection must not affect another cluster. */
+/* Checks ISOLATION: an event on one connection must not affect another cluster. */
 static void check_isolation(struct arbiter_host *host, const struct arbiter_action *action,
                             const struct conn *cause)
 {
@@ -531,7 +531,11 @@ void arbiter_host_step(struct arbiter_host *host, struct arbiter_event *event, c
     actions_reset(&host->actions);
     arbiter_step(host->arbiter, event, &host->actions);
     if (campaign_mutation() == NULL) {
-        arbiter_check(host->arbiter); /* skipped under a mutation, which the simulator's checks must find */
+        /*
+         * Under a mutation these assertions are skipped, because the simulator's own checks must find the
+         * bug.
+         */
+        arbiter_check(host->arbiter);
     }
     check_restart(host, event);
     for (size_t i = 0; i < host->actions.count; i++) {

@@ -16,7 +16,7 @@ struct campaign {
     uint64_t last;
     unsigned jobs;
     bool verbose;  /* print the timeline of every run */
-    bool progress; /* a line on stderr now and then */
+    bool progress; /* print the progress to stderr now and then */
     /* The next five options are copied to struct world, which explains them. */
     bool only_safety;
     enum sim_cores cores;
@@ -24,7 +24,7 @@ struct campaign {
     bool stale_waits;
     bool halves;
     bool quiet;      /* failures are counted, not shown */
-    bool keep_going; /* otherwise each process stops at its first failure */
+    bool keep_going; /* do not stop a process at its first failure */
 
     /* Results. */
     uint64_t runs;
@@ -35,7 +35,8 @@ struct campaign {
     uint64_t excused;
     uint64_t core_defects;
     struct overlaps {
-        uint64_t runs; /* runs in which a dropped node showed quorum beside a rival */
+        /* The number of runs in which a node still showed quorum after a quorate rival had dropped it. */
+        uint64_t runs;
         uint64_t longest_ms;
         uint64_t seed; /* the seed with the longest overlap */
     } overlaps[PROGRAMS_KINDS];
@@ -50,7 +51,7 @@ struct campaign {
     char failure[SIM_FAILURE_SIZE];
 };
 
-/* Runs the seeds and prints the summary. True: all passed. */
+/* Runs the seeds and prints the summary. Returns true if all runs passed. */
 bool campaign_run(struct campaign *campaign);
 
 /* Switches on the mutation with this name. Returns false if there is none. */
@@ -60,7 +61,10 @@ const char *campaign_mutation(void);
 /* Parses "model", "real" or "seed". Returns false for any other name. */
 bool campaign_cores(const char *name, enum sim_cores *cores);
 
-/* Prints the timeline's last lines to stdout; for one cluster and common events, or for all clusters (-1). */
+/*
+ * Prints the timeline's last lines to stdout. Lines about other clusters are left out, unless `cluster` is
+ * -1.
+ */
 void campaign_print_timeline(const struct world *world, size_t lines, int cluster);
 
 /* Installs signal handlers that name the seed if this run aborts or crashes. */

@@ -94,11 +94,13 @@ struct run {
     uint64_t base_points;
     uint64_t points; /* how many crash points the part under test has */
     unsigned crashes_seen;
-    unsigned returned; /* how many of `order` have been let through since the last crash */
+    /* How many nodes of `order` have been allowed to reconnect since the last crash. */
+    unsigned returned;
     uint64_t next_return_ms;
     uint64_t good_since_ms;
-    const struct node *holder; /* who must be served first after the restart; NULL: anybody */
-    const struct node *rider;  /* a node that must keep quorum through quick restarts */
+    /* The node that must get its vote first after the restart, or NULL if any node may. */
+    const struct node *holder;
+    const struct node *rider; /* a node that must keep quorum through quick restarts */
 };
 
 static struct sim_cluster *cluster_of(const struct run *run)
@@ -157,7 +159,10 @@ static void on_tick(const struct occurrence *occurrence)
     schedule_add(&run->world->schedule, run->world->now_ms + TICK_MS, on_tick, run->world, 0, 0, 0);
 }
 
-/* The arbiter has just died: the nodes that got a vote last must be served first. */
+/*
+ * Handles a crash of the arbiter. Remembers the node that got the last ACK, because its partition must be
+ * served first after the restart.
+ */
 static void on_crash(struct run *run)
 {
     struct world *world = run->world;
@@ -173,7 +178,7 @@ static void on_crash(struct run *run)
     }
 }
 
-/* Nodes that depend on the arbiter's vote must keep it. */
+/* Checks that all running nodes in the partition of run->rider are still quorate. */
 static void check_ride(struct run *run)
 {
     for (unsigned i = 0; i < run->family->nodes; i++) {
@@ -424,7 +429,8 @@ void canon_run_one(size_t index, unsigned stride, struct canon_result *result)
 {
     static struct world world;
     struct run run = {.world = &world, .family = &families[index]};
-    bool ride = is_ride(&families[index]); /* then the order of reconnection is not forced */
+    /* In the families with quick restarts, the order of reconnection is not forced. */
+    bool ride = is_ride(&families[index]);
     uint64_t turn = 0;
 
     memset(result, 0, sizeof *result);

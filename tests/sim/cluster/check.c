@@ -119,8 +119,10 @@ static uint32_t shortest_heartbeat_ms(const struct sim_cluster *cluster)
     return shortest_ms;
 }
 
-/* After contradictory reports the arbiter waits, for two heartbeat intervals at most, before it sends another
- * verdict. */
+/*
+ * Checks VIEW: while reports contradict each other, the arbiter must send no new verdict until two heartbeat
+ * intervals have passed.
+ */
 static void check_view(const struct node *node, const struct wire_vote_message *vote)
 {
     const struct sim_cluster *cluster = node->cluster;
@@ -202,8 +204,9 @@ void check_on_received(struct conn *conn, const struct wire_message *message)
 }
 
 /*
- * Whether `other` may hold a vote that counts against the winner. An ACK for a ring with both nodes does not,
- * if the winner already votes without the arbiter: the new ACK changes nothing.
+ * Returns whether `other` may hold a vote that conflicts with a new ACK for `winner`. An ACK for a ring with
+ * both nodes is no conflict if the winner already votes without the arbiter, because the new ACK then changes
+ * nothing.
  */
 static bool may_hold_against(const struct node *other, const struct node *winner)
 {
@@ -215,7 +218,9 @@ static bool may_hold_against(const struct node *other, const struct node *winner
             !(rights_extended_in_force(winner) && (other->ledger.acked & node_bit(winner))));
 }
 
-/* An ACK that excludes others must come after all of theirs have ended. */
+/*
+ * Checks ORDER: the winner may get an ACK only after the votes of the nodes outside its partition have ended.
+ */
 static void check_order(const struct node *winner)
 {
     const struct sim_cluster *cluster = winner->cluster;
@@ -388,8 +393,9 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
     ledger->held = ledger_in_force(node);
 
     /*
-     * A clean shutdown: an upstream device has cast NACK before it (lms: unless wait_for_all, which is
-     * not modelled). It applies to the node, whichever connection the ACK came on.
+     * A clean shutdown gives up the node's vote, whichever connection the ACK came on. An upstream device
+     * casts NACK before it shuts down, except with 2nodelms, or with lms and wait_for_all (which is not
+     * modelled).
      */
     if (how == ARBITER_GONE_CLOSE_NOTIFY && ledger->now_conn == conn &&
         (node->ops->ours || node->cluster->settings.algorithm != WIRE_ALGORITHM_2NODELMS)) {
@@ -435,7 +441,10 @@ void check_on_arbiter_start(struct world *world)
 
 /* ---- several arbiters ---------------------------------------------------------------------------------- */
 
-/* An evicted arbiter's answers renew no lease. The nodes' reports to it count until another takes over. */
+/*
+ * Treats the evicted arbiter's connections as gone, because its answers renew no lease. The reports that it
+ * has received still count until another arbiter takes over.
+ */
 void check_on_eviction(struct arbiter_host *host)
 {
     host->is_evicted = true;
@@ -524,8 +533,9 @@ static bool has_relapsed(const struct node *node)
 }
 
 /*
- * Returns whether this node is quorate only by the vote of an upstream device that was killed or paused, or
- * (2nodelms) has no connection, and all documented bounds for such a vote have passed.
+ * Returns whether upstream's device is to blame for this node's quorum. That is so if the node depends on a
+ * vote that has outlasted all documented bounds, because the device was killed or paused, or (with 2nodelms)
+ * has lost its connection.
  */
 static bool is_excused(const struct node *node)
 {
@@ -607,9 +617,11 @@ static void check_frozen(struct sim_cluster *cluster, struct node *node)
 }
 
 /*
- * A node whose NO is stuck in a broken ring is still quorate, until its next ring is due. The known gaps
- * (docs/design/safety.md) are only counted: a core that has been paused, a ring that breaks before it has had
- * a verdict, and a rival that has upstream's device, has relapsed, or comes from the same ring.
+ * Checks that no rival is quorate while this node's NO is stuck in a broken ring. Such a node stays quorate
+ * until its next ring is due. These known gaps (docs/design/safety.md) are only counted:
+ *  - the node's core has been paused;
+ *  - its ring broke before it had a verdict;
+ *  - the rival runs upstream's device, has relapsed, or comes from the same ring.
  */
 static void check_stuck(const struct sim_cluster *cluster, const struct node *node)
 {
@@ -657,8 +669,8 @@ static enum programs programs_of(const struct sim_cluster *cluster)
 }
 
 /*
- * Measures every overlap as clients see it, whichever rule allows or excuses it. Only upstream's device has
- * no limit (docs/design/safety.md, "Known gaps").
+ * Measures for how long clients see quorum both on this node and on a rival, even if another rule allows
+ * that. The time is limited, except with upstream's device (docs/design/safety.md, "Known gaps").
  */
 static void measure_overlap(const struct sim_cluster *cluster, struct node *node)
 {

@@ -2,21 +2,22 @@
 /*
  * What must never happen, checked after every event (README.md has the rules):
  *   SAFETY     two serving nodes are quorate and one has dropped the other
- *   FROZEN     a node of our agent shows an old "quorate" beside the arbiter's choice for longer than a lease
+ *   FROZEN     a node with our agent keeps showing its old quorum for longer than a lease, although the
+ *              arbiter has chosen another partition
  *   ORDER      an ACK leaves while a node outside its partition may still hold one
  *   RING       a vote names a ring other than the client's latest
  *   VOTE       our agent votes YES for a ring that was not granted (device_agent.c)
  *   VIEW       a verdict leaves while reports contradict each other, before the wait for agreement is over
  *   ISOLATION  an event of one cluster has an effect on another
  *   NO-KILL    an upstream device is sent something that makes it exit
- *   OWNER      an arbiter answers a node of a cluster that the store does not call its own
- *   PROOF      something leaves that an arbiter has said after its key was deleted
+ *   OWNER      an arbiter answers a node although, according to the store, it does not own the cluster
+ *   PROOF      an arbiter sends a message that it produced after its eviction from the store
  *   RECORD     a node may hold a vote, and is not on the record that the next arbiter will read
  *   LIVENESS   after the last fault a node that must be quorate is not,
  *              or the quorate side is not the one that ranks highest (reported as LIVENESS too)
  *
- * The ledger is kept from the messages alone, with the documented bounds: it knows nothing of the arbiter's
- * internals.
+ * The ledger is the checker's own record of which votes may be in force. It is derived only from the messages
+ * and the documented time bounds, not from the arbiter's internals.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_CHECK_H
 #define QUORATE_TESTS_SIM_CLUSTER_CHECK_H
@@ -33,7 +34,7 @@ void check_on_received(struct conn *conn, const struct wire_message *message);
 void check_on_sent(struct conn *conn, const struct wire_message *message);
 void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbiter);
 void check_on_arbiter_start(struct world *world);
-/* The administrator has confirmed that this node is off, and the arbiter accepts that. */
+/* Notes that the administrator has confirmed this node to be off. */
 void check_on_node_off(struct node *node);
 
 /*
@@ -54,14 +55,14 @@ void check_on_record(const struct sim_cluster *cluster);
 bool ledger_in_force(const struct node *node);
 
 /*
- * Whether all nodes that must be quorate now are, given that nothing changes any more. `why` says which are
- * missing.
+ * Returns whether all nodes that must be quorate after the last fault are quorate. If not, `why` names the
+ * nodes that lack quorum.
  */
 bool check_recovered(const struct sim_cluster *cluster, char *why, size_t size);
 
 /*
- * Once a node is quorate: whether the winning side is the one that ranks highest by what was
- * reported, as far as history does not matter (qnetd/logic/ranking.h, calculated here a second time).
+ * Returns whether the quorate partition is the one that ranks highest by the nodes' reports. This is a second
+ * implementation of qnetd/logic/ranking.h, which skips the cases that depend on history.
  */
 bool check_winner(const struct sim_cluster *cluster, char *why, size_t size);
 

@@ -6,7 +6,7 @@
 #include "common/base/fields.h"
 #include "common/base/printable.h"
 
-/* Writes in this time after a partition has got the vote are not protected. */
+/* For this long after a partition has got the vote, the arbiter does not yet protect its writes. */
 #define UNPROTECTED_MS 10000
 /* The arbiter has surely updated its record after this time, which covers an echo and a write. */
 #define RECORDED_MS 5000
@@ -281,7 +281,10 @@ void data_on_verdict(const struct conn *conn, const struct wire_message *message
     if (message->u.vote.vote == WIRE_VOTE_ACK) {
         on_ack(conn);
     }
-    /* Every loser is told why the best partition is refused, even one that could not win anyway. */
+    /*
+     * Skip nodes that could not win anyway. The arbiter tells every loser why the best partition is refused,
+     * so the reason may not be about this node.
+     */
     if (node->data.awaited == 0 ||
         2 * mask_count(node->ledger.membership) < mask_count(node->ledger.config) ||
         (node->data.awaited & node_bit(node) &&

@@ -14,7 +14,10 @@ void data_follow(struct sim_cluster *cluster);
  * Notes that all listed nodes have had the vote together for a while, so "stale_node: wait" must be in force.
  */
 void data_on_all_served(struct sim_cluster *cluster);
-/* An administrator confirms on this node that another one is off, and so accepts the loss of its data. */
+/*
+ * Notes that an administrator has confirmed, on this node, that another node is off. That accepts the loss of
+ * the other node's data.
+ */
 void data_on_confirm_off(struct node *node);
 /* Checks STALE and CURRENT when the arbiter sends a VOTE_INFO. */
 void data_on_verdict(const struct conn *conn, const struct wire_message *message);

@@ -147,7 +147,8 @@ static const struct side *break_tie(const struct sim_cluster *cluster, const str
 }
 
 /*
- * Returns whether history distinguishes sides that tie so far: which was active, weighed more, or ran last.
+ * Returns whether the arbiter may break a tie between the sides by their history: which side was active, had
+ * more weight, or ran last.
  */
 static bool history_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
 {
@@ -169,8 +170,9 @@ static int rank_of(const struct sim_cluster *cluster, const struct side *side)
 }
 
 /*
- * A side wins whatever its rank if one of its nodes is out of reach and may hold an extended lease. An
- * arbiter without records has to assume that if any node has agreed to leases, or has a damaged file.
+ * Returns whether an extended lease may override the ranking. A side wins whatever its rank if one of its
+ * nodes cannot reach the arbiter and may hold such a lease. An arbiter without records must assume a lease if
+ * any node has an agreement or a damaged state file.
  */
 static bool lease_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
 {

@@ -11,7 +11,7 @@ static uint64_t end_of(uint64_t from_ms, uint32_t seconds)
     return seconds == WIRE_FOREVER_S ? SIM_NEVER : from_ms + (uint64_t)seconds * 1000;
 }
 
-/* Returns the extended lease that a VOTE_INFO grants; 0: none. */
+/* Returns the length of the extended lease that a VOTE_INFO grants, in seconds, or 0 if it grants none. */
 static uint32_t offer_of(const struct wire_message *message)
 {
     bool is_offer = message->u.vote.vote == WIRE_VOTE_ACK && (message->present & WIRE_HAS_EXTENDED) != 0;
@@ -61,7 +61,10 @@ void rights_on_sent(const struct conn *conn, const struct wire_message *message)
     node->world->counts[COUNT_EXTENDED]++;
 }
 
-/* An elected node has the other node's promise, which overrides whatever that node was granted. */
+/*
+ * Notes whether the node reports that it is elected. If so, the other node has promised to cast NO, so that
+ * node's extended lease no longer counts.
+ */
 static void on_state(struct node *node, const struct wire_device_state *state)
 {
     node->ledger.extended.elected = state->elected;
@@ -148,8 +151,9 @@ static void limit(struct rights *rights, uint32_t seconds)
 }
 
 /*
- * The lease runs from when the agent sent the newest request that was answered. That was at most one ordinary
- * lease ago, or the agent would have closed the connection.
+ * Updates the bounds of the extended lease when the agent receives a message. The lease starts when the agent
+ * sent the newest request that was answered. That was at most one ordinary lease ago, or the agent would have
+ * closed the connection.
  */
 void rights_on_message(struct node *node, const struct wire_message *message, uint32_t lease_ms)
 {
@@ -221,8 +225,8 @@ static bool has_right(const struct node *node)
 }
 
 /*
- * Returns whether a majority has reported a later ring with a node of this node's half, although its agent
- * may not know yet. The half's ring then no longer serves clients.
+ * Returns whether a member of this node's half has moved on to a later ring, as reported by a majority. The
+ * half's ring then no longer serves clients, even if this node's agent does not know that yet.
  */
 static bool is_superseded(const struct node *node)
 {
@@ -249,8 +253,9 @@ static void forget_debt(struct rights *rights)
 }
 
 /*
- * A node that has had its right for a while never loses quorum when it is left alone. One that was without
- * quorum gets it once the other node must have noticed the new ring (timing.skew_ms).
+ * Checks KEEP. If a node has been entitled to vote without the arbiter for a while, it must not lose quorum
+ * when it is left alone. If it had no quorum, it must gain quorum once the other node has had time to notice
+ * the new ring (timing.skew_ms).
  */
 static void check_keep(struct node *node)
 {

@@ -12,15 +12,16 @@
 #include "tests/sim/cluster/world.h"
 
 /*
- * These three keep the ledger of extended leases. check.c calls them for messages on the current connection.
+ * The next three functions track extended leases in the ledger. check.c calls them for messages on the node's
+ * current connection.
  */
-void rights_on_report(const struct conn *conn); /* after the ledger has taken over the node list */
+void rights_on_report(const struct conn *conn); /* call it once the node list is in the ledger */
 void rights_on_sent(const struct conn *conn, const struct wire_message *message);
 void rights_on_received(const struct conn *conn, const struct wire_message *message);
 /* Returns whether the arbiter must still expect this node to hold an extended lease. */
 bool rights_extended_in_force(const struct node *node);
 
-/* These four follow what our agent knows: its messages, its status, its ring and its configuration. */
+/* The next four functions track what our agent knows: its messages, status, ring and configuration. */
 void rights_on_message(struct node *node, const struct wire_message *message, uint32_t lease_ms);
 void rights_on_status(struct node *node, const struct agent_status *status);
 void rights_on_ring(struct node *node, node_mask members);

@@ -17,8 +17,10 @@ struct core_ops {
     void (*fini)(struct node *node); /* at the end of the run */
     void (*boot)(struct node *node);
     void (*stop)(struct node *node); /* power off */
-    /* The machine was paused from `since_ms` until now. Everything that is due happens before anybody else
-     * sees the node. */
+    /*
+     * Called after the machine was paused from `since_ms` until now. Handles everything that is due, before
+     * other nodes can see this node again.
+     */
     void (*resumed)(struct node *node, uint64_t since_ms);
     /* Runs votequorum's expired timer after a pause. Called after `resumed`, once the voter has polled. */
     void (*resumed_later)(struct node *node);
@@ -31,7 +33,7 @@ struct core_ops {
     bool (*has_told_ring)(const struct node *node);
 
     /* The device's access to votequorum. */
-    bool (*attach)(struct node *node); /* registers the device; false: try again later */
+    bool (*attach)(struct node *node); /* registers the device; if false, try again later */
     /* Subscribes the device to ring and quorum notifications, starting with the current state. */
     void (*track)(struct node *node);
     void (*detach)(struct node *node); /* the device's process is gone */

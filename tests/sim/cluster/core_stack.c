@@ -209,7 +209,7 @@ uint64_t stack_host_connect(struct stack_host *host, enum service_id service, ui
     return conn;
 }
 
-/* This node's file is reloaded: a client asked for that, here or on another node. */
+/* Reloads this node's configuration, after a client on any node has asked for a reload. */
 static void reload(struct stack_host *host)
 {
     struct node *node = host->node;
@@ -386,8 +386,8 @@ static void boot(struct node *node)
 static void ask_reload(struct node *node);
 
 /*
- * A core that died before its reload may have spread its old expected votes, which only a reload lowers. So
- * the administrator repeats the failed command when the cluster is whole again.
+ * Repeats a failed reload once the cluster is whole again, as an administrator would. A core that died before
+ * its reload may have spread its old expected votes, and only a reload lowers them.
  */
 static void on_repeat_reload(const struct occurrence *occurrence)
 {

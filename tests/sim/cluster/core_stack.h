@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The real core behind core.h: a whole node of core/stack per machine, its datagrams on the LAN (lan.h), and
- * its clients, which use the bytes of their libraries. There are three kinds of clients: one of votequorum
- * from the first synchronisation on, which sees what any client on the node can see and through which the
- * voter polls (the "keeper"); the device's, which registers and tracks as qdevice/core/core.c does; and
- * one of process groups (cpg_client.h). The number of a machine's newest ring survives its crashes here, as
- * on disk.
+ * Implements core.h with the real core. Each machine runs core/stack, and sends its datagrams over the
+ * simulated LAN (lan.h). The number of its newest ring survives a crash, as it would on disk.
+ *
+ * The core has three clients, which send the same bytes as the real libraries:
+ *  - The "keeper" is a votequorum client that connects after the first synchronisation. It sees what any
+ *    client on the node can see, and the voter polls through it.
+ *  - The device's client registers and tracks, as qdevice/core/core.c does.
+ *  - The CPG client is described in cpg_client.h.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_CORE_STACK_H
 #define QUORATE_TESTS_SIM_CLUSTER_CORE_STACK_H

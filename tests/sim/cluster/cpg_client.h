@@ -16,7 +16,7 @@ struct cpg_client {
     struct synchrony_log *log;
 };
 
-/* These two build a request in a static buffer, which the next call overwrites. */
+/* These two functions build a request in a static buffer, which the next call overwrites. */
 const uint8_t *cpg_client_join(const struct cpg_client *client, size_t *size);
 const uint8_t *cpg_client_message(struct cpg_client *client, uint32_t payload_size, uint64_t ring_seq,
                                   size_t *size);

@@ -116,7 +116,10 @@ void device_unregister(struct node *node)
     node->tainted = false;
 }
 
-/* A verdict that is read right after a pause has waited in the socket for an unknown time. */
+/*
+ * Clears node->tainted, unless a pause has just ended. In that case the verdict has waited in the socket for
+ * an unknown time.
+ */
 void device_fresh_verdict(struct node *node)
 {
     uint64_t now_ms = node->world->now_ms;

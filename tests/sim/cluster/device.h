@@ -52,9 +52,10 @@ struct device_ops {
     bool ours; /* this is our device, which has a separate voter (voter.h) */
     void *(*create)(struct node *node);
     void (*step)(void *device, const struct device_event *event);
-    uint64_t (*deadline_ms)(const void *device);  /* absolute, in the node's clock; SIM_NEVER: none */
-    uint32_t (*hold_ms)(const struct node *node); /* ours: the voter withdraws a vote within this time */
-    void (*destroy)(void *device);                /* the process is gone, whatever it was doing */
+    uint64_t (*deadline_ms)(const void *device); /* in the node's clock, or SIM_NEVER */
+    /* Returns the time within which the voter withdraws a vote. Only for our device. */
+    uint32_t (*hold_ms)(const struct node *node);
+    void (*destroy)(void *device); /* the process is gone, whatever it was doing */
 };
 
 extern const struct device_ops device_upstream;
@@ -71,13 +72,13 @@ void device_send_bytes(struct node *node, const uint8_t *bytes,
                        size_t size); /* one encoded message, or several */
 void device_close(struct node *node, bool clean_shutdown);
 /*
- * Polls votequorum. Returns false if the poll is refused, as for another ring, or if the core hangs. In that
- * case the device is blocked until the core resumes.
+ * Polls votequorum. Returns false if the poll is refused (for example for a wrong ring), or if the core
+ * hangs. A hung core blocks the device until the core resumes.
  */
 bool device_poll(struct node *node, bool cast, struct wire_ring_id ring);
 uint32_t device_run_heuristics(struct node *node, uint32_t timeout_ms);
 uint32_t device_random(struct node *node, uint32_t below);
-/* The device leaves votequorum: no more vote. */
+/* Unregisters the device from votequorum, which ends its vote. */
 void device_unregister(struct node *node);
 /* Notes that an upstream device now casts the verdict that it has just received. */
 void device_fresh_verdict(struct node *node);
@@ -90,7 +91,7 @@ void device_fatal(struct node *node, const char *why);
 uint32_t device_heartbeat_ms(const struct node *node);
 uint32_t device_agent_heartbeat_ms(const struct node *node);
 
-/* These three build the messages that the model of upstream's device sends. */
+/* These three functions build the messages that the model of upstream's device sends. */
 void device_message(struct wire_message *message, enum wire_type type, uint32_t seq);
 void device_init_message(const struct node *node, struct wire_message *message, uint32_t seq,
                          struct wire_ring_id ring);

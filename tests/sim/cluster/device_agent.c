@@ -167,8 +167,8 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
 }
 
 /*
- * Passes the agent's status to check_rights.c. Getting it is slow, so this is skipped where it cannot matter:
- * only even clusters can vote without the arbiter.
+ * Passes the agent's status to check_rights.c. Getting the status is slow, so this is skipped where it cannot
+ * matter. For example, only clusters with an even number of nodes can vote without the arbiter.
  */
 static void follow_status(struct agent_device *device, const struct agent_event *event)
 {
@@ -201,7 +201,10 @@ static void step(struct agent_device *device, struct agent_event *event, uint64_
         struct agent_event resolved = {.type = AGENT_EV_RESOLVED, .conn = device->conn};
 
         device->resolve_due = false;
-        /* A single arbiter has two addresses for some nodes, so that they reconnect during the lease. */
+        /*
+         * Give some nodes two addresses for a single arbiter, so that they reconnect while their lease still
+         * runs.
+         */
         resolved.u.resolved.address_count = has_host_list(device)          ? 1
                                             : device->node->world->several ? device->node->world->host_count
                                                                            : 1 + device->node->id % 2;

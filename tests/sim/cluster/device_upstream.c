@@ -38,7 +38,7 @@ struct upstream {
     node_mask quorum_members;
     bool quorate;
 
-    uint32_t awaited_run; /* 0: none */
+    uint32_t awaited_run; /* 0 if no heuristics run is awaited */
     bool membership_run;
     bool connect_run;
     bool regular_run;

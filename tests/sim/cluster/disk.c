@@ -22,7 +22,7 @@ void disk_roll_faults(struct world *world, struct disk_faults *faults)
         faults->write_ms_max > 20 || faults->fail_permille > 0 || faults->hang_permille > 0;
 }
 
-/* The fate of one write. */
+/* How and when one write ends. */
 struct outcome {
     uint64_t answer_ms;
     bool ok;

@@ -70,7 +70,10 @@ static bool hears(const struct node *node, const struct node *other)
            wire_ring_id_equal(node->ring, other->ring);
 }
 
-/* A device that has restarted leaves the group before it joins again. */
+/*
+ * Returns the group's members as this node should see them next. A restarted device is left out once, so that
+ * it is seen to leave before it joins again.
+ */
 static node_mask members_for(const struct node *node)
 {
     node_mask members = node->group.members & node->members;

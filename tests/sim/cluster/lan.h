@@ -26,7 +26,7 @@ struct lan_socket {
     unsigned count;
 };
 
-/* Sends a datagram to one node, or to all others (target 0). */
+/* Sends a datagram to the node `target`, or to all other nodes if `target` is 0. */
 void lan_send(struct node *from, uint32_t target, const uint8_t *bytes, size_t size);
 
 /* Frees the datagrams in transit. A datagram that has arrived belongs to world->receive(). */

@@ -15,7 +15,7 @@
 void model_totem_topology_changed(struct sim_cluster *cluster);
 void model_totem_boot(struct node *node);
 void model_totem_stop(struct node *node);
-/* The machine was paused from `since_ms` until now. */
+/* Call this after the machine was paused from `since_ms` until now. */
 void model_totem_resumed(struct node *node, uint64_t since_ms);
 /* Forms a new ring with all present nodes, without any fault. */
 void model_totem_burst(struct node *node);

@@ -189,8 +189,10 @@ static bool ring_agrees_on_config(const struct node *node)
     return true;
 }
 
-/* Announcements of a reload may have missed nodes between two rings; the node infos of this ring include
- * them. */
+/*
+ * Applies the reloaded expected votes once the whole ring has the same configuration. A node that was between
+ * two rings may have missed the reload's announcement, but the new ring's node infos carry the same values.
+ */
 static void take_over_reload(struct node *node)
 {
     for (unsigned i = 0; i < node->cluster->node_count && ring_agrees_on_config(node); i++) {
@@ -243,10 +245,11 @@ void model_votequorum_on_config(struct node *node)
 }
 
 /*
- * Upstream's votequorum acts on a NO only when the ring has delivered it (docs/spec/observed.md). If the ring
- * is broken, clients see the old quorum until the next ring has formed. This is modelled only beside our
- * agent, since no other device tells the arbiter how long that takes. A vote that has come back by a relapse
- * is a known gap (docs/design/safety.md).
+ * Notes until when a NO is stuck in a broken ring. Upstream's votequorum acts on a NO only when the ring has
+ * delivered it (docs/spec/observed.md), so clients see the old quorum until the next ring has formed.
+ *
+ * This is modelled only with our agent, since no other device tells the arbiter how long that takes. A vote
+ * that has come back by a relapse is skipped, as a known gap (docs/design/safety.md).
  */
 static void note_withdrawal(struct node *node)
 {

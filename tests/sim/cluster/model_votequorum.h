@@ -13,11 +13,11 @@ void model_votequorum_init(struct node *node);
 void model_votequorum_boot(struct node *node);
 void model_votequorum_register(struct node *node);
 void model_votequorum_unregister(struct node *node);
-/* A ring was installed; the synchronisation waits if a device is alive. */
+/* Handles a newly installed ring. If the node's device is alive, the synchronisation waits for its poll. */
 void model_votequorum_on_ring(struct node *node);
-/* The synchronisation is complete. */
+/* Call this when the synchronisation is complete. */
 void model_votequorum_commit(struct node *node);
-/* The node has read a new configuration. */
+/* Call this when the node has read a new configuration. */
 void model_votequorum_on_config(struct node *node);
 /* Casts the device's vote. Returns false, without effect, for a wrong ring or an unregistered device. */
 bool model_votequorum_poll(struct node *node, bool cast, struct wire_ring_id ring);

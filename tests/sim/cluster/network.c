@@ -232,7 +232,7 @@ static void on_arrival(const struct occurrence *occurrence)
     if (to_arbiter && chunk->kind == CHUNK_SYN && conn->node->cluster->one_address) {
         conn->host = &world->hosts[arbiter_host_address(world)]; /* the address may have moved meanwhile */
     }
-    /* The kernel of a frozen process keeps the bytes for it. */
+    /* If the receiving process is paused, deliver the bytes when it resumes, as its kernel would. */
     if (to_arbiter ? arbiter_host_frozen(conn->host, &until_ms) : node_device_frozen(conn->node, &until_ms)) {
         pipe->queued = true;
         schedule_add(&world->schedule, until_ms, on_arrival, conn, to_arbiter, 0, 0);
@@ -253,7 +253,7 @@ static void on_arrival(const struct occurrence *occurrence)
     queue_head(conn, to_arbiter);
 }
 
-/* Data held back is repeated after a pause that grows with the outage, as in TCP. */
+/* Retransmits the data that an outage has held back. As in TCP, the delay grows with the outage. */
 static void repeat(struct conn *conn, bool to_arbiter)
 {
     struct world *world = conn->node->world;

@@ -13,7 +13,7 @@
 
 enum chunk_kind {
     CHUNK_SYN,      /* to the arbiter: connection request */
-    CHUNK_ACCEPTED, /* to the device: it is open */
+    CHUNK_ACCEPTED, /* to the device: the connection is open */
     CHUNK_DATA,
     CHUNK_HELLO, /* the TLS handshake: HELLO, SERVER_HELLO, FINISHED */
     CHUNK_SERVER_HELLO,
@@ -49,7 +49,7 @@ void network_path(struct node *node, bool to_arbiter, bool to_device);
 void network_host_path(struct arbiter_host *host, bool up);
 /* Lets through a connection request that connect_held has blocked. Returns false if none is waiting. */
 bool network_release(struct node *node);
-/* Both ends get a reset. */
+/* Sends a reset to both ends of the connection. */
 void network_reset(struct conn *conn);
 /* After the arbiter's host has rebooted, resets the old connections that devices still use. */
 void network_arbiter_host_back(struct arbiter_host *host);

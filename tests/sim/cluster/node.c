@@ -666,7 +666,10 @@ static void on_core_lost(const struct occurrence *occurrence)
     }
 }
 
-/* Devices end with their core and are restarted, except our agent, which waits. */
+/*
+ * Handles the exit of the node's core. Our agent waits for the core to return. Upstream's device exits too,
+ * and is restarted.
+ */
 static void lose_core(struct node *node)
 {
     const struct occurrence lost = {.fn = on_core_lost, .who = node, .a = node->device_epoch};

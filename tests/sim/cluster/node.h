@@ -26,15 +26,15 @@ void node_device_stop(struct node *node);                        /* SIGTERM */
 void node_device_kill(struct node *node);                        /* SIGKILL */
 void node_device_pause(struct node *node, uint32_t duration_ms); /* SIGSTOP ... SIGCONT */
 
-/* A configuration change reaches the node. */
+/* Gives the node a new node list. */
 void node_set_config(struct node *node, node_mask config);
 void node_set_heuristics(struct node *node, enum wire_heuristics result);
 
-/* Returns whether events for this node must wait; if so, until when. */
+/* Returns whether events for this node must wait. If so, sets *until_ms to the end of the wait. */
 bool node_frozen(const struct node *node, uint64_t *until_ms);
 bool node_device_frozen(const struct node *node, uint64_t *until_ms);
 
-/* These pass notifications from votequorum, the voter and the network to the device. */
+/* These functions pass notifications from votequorum, the voter and the network to the device. */
 void node_on_nodelist(struct node *node); /* also tells the voter */
 void node_device_on_nodelist(struct node *node, struct wire_ring_id ring, node_mask members);
 void node_on_quorum(struct node *node);
@@ -45,7 +45,7 @@ void node_on_secured(struct conn *conn);
 void node_on_bytes(struct conn *conn, const uint8_t *bytes, size_t size);
 void node_on_closed(struct conn *conn);
 
-/* Our agent has emitted AGENT_ACT_STOP. */
+/* Call this when our agent has emitted AGENT_ACT_STOP. */
 void node_on_device_stopped(struct node *node);
 void node_set_without_arbiter(struct node *node, uint32_t seconds);
 

@@ -10,7 +10,7 @@
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/mutations/mutations.h"
 
-/* ---- answers that wait for their proof ----------------------------------------------------------------- */
+/* ---- answers that wait for a successful keep-alive ---- */
 
 struct held_back {
     struct held_back *next;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The simulator's command line: runs seeds, says which failed and why, with the command that replays each.
+ * The simulator's main program. It runs seeds, and prints for each failure its reason and the command that
+ * replays it.
  */
 #include <getopt.h>
 #include <signal.h>

@@ -58,9 +58,10 @@ void scenario_note_state(struct world *world)
 }
 
 /*
- * A loser that hangs or is cut off just after it has confirmed a NACK never reports that it has lost quorum.
- * ORDER then makes the arbiter wait for a fixed time, which with short timeouts is longer than the recovery
- * bound. The winners get one more heartbeat for their votes.
+ * Returns whether the arbiter may still be waiting for a silent loser. If a loser hangs or is cut off just
+ * after it has confirmed a NACK, it never reports that it has lost quorum. ORDER then makes the arbiter wait
+ * for a fixed time, which can exceed the recovery bound if the timeouts are short. The winners get one more
+ * heartbeat interval to receive their votes.
  */
 static bool waits_for_silent_loser(const struct sim_cluster *cluster)
 {
@@ -76,8 +77,8 @@ static bool waits_for_silent_loser(const struct sim_cluster *cluster)
 }
 
 /*
- * Whether the right nodes of this cluster are quorate. If they are not and its time is up, the run fails.
- * Each cluster has its own deadline: neither the timeouts nor the excuses of another cluster extend it.
+ * Returns whether the right nodes of this cluster are quorate. Fails the run if they are not, and the
+ * cluster's time is up. Each cluster has its own deadline, which no other cluster extends.
  */
 static bool look_at_recovery(struct sim_cluster *cluster)
 {
@@ -182,7 +183,10 @@ static void join_all(struct sim_cluster *cluster)
 
 static void on_heal_again(const struct occurrence *occurrence);
 
-/* Reloads unless the core hangs or a removed node is still a member: administrators stop a node first. */
+/*
+ * Reloads the node's configuration. Returns false instead if its core hangs, or if a removed node is still a
+ * member, because administrators stop a node before they remove it.
+ */
 static bool reload(struct node *node, node_mask config)
 {
     if (node->core_hangs || (node->members & ~config)) {

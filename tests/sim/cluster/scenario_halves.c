@@ -25,8 +25,8 @@ static bool is_calm(const struct world *world)
 }
 
 /*
- * Returns the node's ring if that is a half of the cluster; otherwise its site, the first or second half of
- * the list.
+ * Returns the half that the node belongs to. That is its ring, if the ring has exactly half of the nodes.
+ * Otherwise it is the first or the second half of the node list.
  */
 static node_mask half_of(const struct node *node)
 {
@@ -84,7 +84,10 @@ static uint32_t roll_setting(struct world *world)
     return roll < 55 ? WITHOUT_ARBITER_DEFAULT_S : WIRE_FOREVER_S;
 }
 
-/* Both nodes propose themselves only if a result changes while the other node's proposal is on its way. */
+/*
+ * Makes it likely that both nodes propose themselves in a pre-election. That happens only if a heuristics
+ * result changes while the other node's proposal is in transit.
+ */
 static void prepare_rival_proposals(struct sim_cluster *cluster)
 {
     cluster->settings.heuristics_used = cluster->settings.heuristics_on = true;
@@ -123,8 +126,9 @@ void scenario_halves_prepare(struct sim_cluster *cluster)
 }
 
 /*
- * Returns whether the setting allows all that the node has stored. Only then may its file be damaged, because
- * the agent then goes by the setting (README.md, "What is assumed").
+ * Returns whether this value of without_arbiter allows the agreement and the promise on the node's disk. Only
+ * then may the run damage the node's file, because the agent falls back on the setting (README.md, "What is
+ * assumed").
  */
 static bool setting_covers_disk(const struct node *node, uint32_t setting_s)
 {
@@ -184,7 +188,9 @@ static void on_power_off(const struct occurrence *occurrence)
     }
 }
 
-/* Corosync may stop long after the device. */
+/*
+ * Stops the device, and powers the node off after a delay, because Corosync may stop long after the device.
+ */
 static void shut_down(struct node *node)
 {
     struct prng *prng = dice(node->world);
@@ -293,7 +299,9 @@ static void on_one_way(const struct occurrence *occurrence)
     }
 }
 
-/* The node's confirmation is held up until the other node is back. Nothing reaches the node after that. */
+/*
+ * Delays the node's confirmation until the other half is back, and then blocks the arbiter's answers to it.
+ */
 static void fault_late_confirmation(struct node *node)
 {
     network_path(node, false, true);
@@ -325,8 +333,8 @@ static void block_hosts(struct world *world, uint32_t duration_ms)
 }
 
 /*
- * An old copy of the disk is detected only if all nodes have been served since (README.md, "What is
- * assumed").
+ * Resets, wipes, damages or swaps the arbiter's disk, or leaves it alone. The arbiter can detect an old copy
+ * of its disk only if all nodes have been served since the copy was made (README.md, "What is assumed").
  */
 static void change_disk(struct arbiter_host *host, uint32_t roll)
 {
@@ -384,7 +392,10 @@ static void reboot_arbiters(struct world *world, uint32_t duration_ms)
 
 /* ---- faults -------------------------------------------------------------------------------------------- */
 
-/* The worst that can happen to a survivor: nobody can reach it, and everybody else starts afresh. */
+/*
+ * Injects the worst case for a surviving half: cuts it off from everything, usually reboots the arbiters, and
+ * brings the other half back.
+ */
 static void fault_forget_survivor(struct node *node)
 {
     struct node *survivor = node_serves(node) ? node : peer_of(node);
@@ -416,7 +427,10 @@ static void on_second_failure(const struct occurrence *occurrence)
     }
 }
 
-/* The survivors lose the arbiter, the other nodes rejoin their ring, and then they part again. */
+/*
+ * Cuts the survivors off from the arbiter, lets the other nodes rejoin their ring, and later separates the
+ * halves again.
+ */
 static void fault_rejoin(struct node *node)
 {
     struct node *survivor = node_serves(node) ? node : peer_of(node);
@@ -444,7 +458,7 @@ static void begin_shutdown(struct node *node)
     later(node, prng_below(dice(node->world), 90000), on_shut_down, 0);
 }
 
-/* A dead node is replaced by a new one with another ID, while all other nodes are in one ring. */
+/* Replaces a dead node by a new node with another ID, provided that all other nodes are in one ring. */
 static void fault_replace(struct sim_cluster *cluster, struct node *dead)
 {
     node_mask rest = cluster->config & ~node_bit(dead), unused = cluster_all(cluster) & ~cluster->config;
@@ -472,7 +486,7 @@ static void fault_replace(struct sim_cluster *cluster, struct node *dead)
           0);
 }
 
-/* What an administrator does about the nodes that are off. */
+/* Lets the administrator replace the nodes that are off, or confirm that they are off. */
 static void fault_administration(struct sim_cluster *cluster, struct node *node)
 {
     uint32_t roll = prng_below(dice(cluster->world), 3);
@@ -515,7 +529,10 @@ static void on_cut_off(const struct occurrence *occurrence)
     }
 }
 
-/* The winners lose the arbiter, and then each other at about the time when a lease ends. */
+/*
+ * Cuts the winners off from the arbiter. At about the time when a lease ends, also cuts `winner` off from the
+ * other winners.
+ */
 static void fault_crumble(struct node *winner)
 {
     uint32_t after_ms = prng_below(dice(winner->world), 2 * device_heartbeat_ms(winner));
@@ -528,7 +545,10 @@ static void fault_crumble(struct node *winner)
     later(winner, after_ms, on_cut_off, 0);
 }
 
-/* One winner is lost. The other half joins the remaining winners, which are then shut down. */
+/*
+ * Crashes or isolates one winner, lets the other half join the remaining winners, and then shuts those
+ * winners down.
+ */
 static void fault_hand_over(struct node *winner)
 {
     node_mask partners = half_of(winner) & ~node_bit(winner);
@@ -592,7 +612,7 @@ static void on_other_half_returns(const struct occurrence *occurrence)
     for_each(node->cluster, half_of(winner), fault_off);
 }
 
-/* One half runs without the other for a while. Then it stops, and the other half is back. */
+/* Lets the node's half run alone for a while. Then stops that half, and brings the other half back. */
 static void fault_take_turns(struct node *node)
 {
     uint32_t alone_ms = prng_between(dice(node->world), 2000, 30000);
@@ -624,7 +644,7 @@ static void on_stop(const struct occurrence *occurrence)
     later(node, 200, on_power_off, node->boot);
 }
 
-/* All nodes are stopped within seconds, the node's half first, and only that half starts again. */
+/* Stops all nodes within seconds, beginning with the node's half, and then restarts only that half. */
 static void fault_stop_all(struct node *node)
 {
     struct sim_cluster *cluster = node->cluster;

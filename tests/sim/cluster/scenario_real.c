@@ -20,7 +20,7 @@ static struct prng *dice(struct world *world)
 
 /* ---- how it ends --------------------------------------------------------------------------------------- */
 
-/* All real cores that hear each other must soon be one ring, for good. */
+/* Checks that all real cores that hear each other form one ring in time, and stay in it. */
 static void look_at_ring(struct sim_cluster *cluster)
 {
     struct world *world = cluster->world;
@@ -127,8 +127,8 @@ static uint64_t settle_bound_ms(const struct sim_cluster *cluster)
 }
 
 /*
- * Checks SETTLE: every ring is operational, and the other nodes have lost at most one end of the broken path.
- * `a` is the mask of its two ends.
+ * Checks SETTLE while one path is broken. Every ring must be operational, and the ring of the unaffected
+ * nodes may lack at most one of the path's two end nodes. `a` is the mask of those two nodes.
  */
 static void on_settle_look(const struct occurrence *occurrence)
 {
@@ -159,7 +159,7 @@ static void on_settle_look(const struct occurrence *occurrence)
     }
 }
 
-/* The only fault of the LAN is now on the token's path, in one direction or both. */
+/* Repairs the LAN, and then breaks one path that the token takes, in one direction or both. */
 static void on_stay_deaf(const struct occurrence *occurrence)
 {
     struct sim_cluster *cluster = occurrence->who;

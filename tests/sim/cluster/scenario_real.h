@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The parts of a random run (scenario.h, which calls all of this) for clusters with the real core: a lossy
- * LAN, nodes that are not heard in one direction, clients of process groups that send, come and go, machines
- * that are shut down cleanly; and at the end the check that there is one ring again.
+ * The parts of a random run (scenario.h) that apply to clusters with the real core. The LAN loses datagrams,
+ * paths break in one direction, CPG clients come and go, and machines shut down cleanly. At the end, the
+ * nodes must form one ring again.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_SCENARIO_REAL_H
 #define QUORATE_TESTS_SIM_CLUSTER_SCENARIO_REAL_H
@@ -13,8 +13,8 @@
 void scenario_real_prepare(struct sim_cluster *cluster);
 void scenario_real_fault(struct sim_cluster *cluster, struct node *node);
 /*
- * For some seeds, breaks one path after the other faults end at `at_ms`, to check SETTLE. Returns when all
- * faults end.
+ * For some seeds, breaks one path at `at_ms`, when the other faults end, to check SETTLE. Returns the time at
+ * which all faults end.
  */
 uint64_t scenario_real_stay_deaf(struct world *world, uint64_t at_ms);
 /* Repairs the LAN: no more loss, delay or broken paths. */

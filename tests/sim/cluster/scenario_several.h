@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The parts of a random run (scenario.h, which calls all of this) with several arbiters that share a store:
- * arbiters that lose the store or all nodes, a store that answers nobody for a while, or loses, delays and
- * repeats. In some runs one arbiter stays dead for good.
+ * The parts of a random run (scenario.h) that apply to several arbiters with a shared store. An arbiter may
+ * be cut off from the store or from all nodes, and in some runs one stays dead. The store may be down for a
+ * while, and may lose, delay or repeat requests.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_SCENARIO_SEVERAL_H
 #define QUORATE_TESTS_SIM_CLUSTER_SCENARIO_SEVERAL_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The client of process groups on a machine with the real core: when it comes, goes, and sends something. */
+/* Starts and stops the CPG client on a machine with the real core, and makes it send messages. */
 #include "core/services/ipc_wire.h"
 #include "tests/sim/cluster/core_stack.h"
 #include "tests/sim/cluster/stack_host.h"

@@ -24,14 +24,14 @@ struct stack_host {
     struct stack_actions actions;
     struct timer timer;
     struct timer token_delay; /* ends the delay that TOTEM_ACT_DELAY asks for */
-    struct lan_socket socket; /* what has arrived while the machine stood still */
+    struct lan_socket socket; /* the datagrams that arrived during a pause */
     uint64_t persisted_seq;
     uint32_t stored_expected_votes;
     bool ready;
     bool leaving;
     bool catching_up; /* the machine is handling what became due during a pause */
     bool gone;        /* the core has left its ring after a clean shutdown */
-    bool off;         /* the power-off that follows has been scheduled */
+    bool off;         /* the power-off after `gone` has been scheduled */
     uint64_t last_conn;
     uint32_t steps;
     uint32_t next_info;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Clients of votequorum on a machine with the real core, in the bytes of libvotequorum
- * (docs/spec/corosync-ipc.md section 8). */
+/*
+ * The votequorum clients on a machine with the real core. They send the same bytes as libvotequorum
+ * (docs/spec/corosync-ipc.md section 8).
+ */
 #include <string.h>
 
 #include "core/services/ipc_wire.h"
@@ -111,9 +113,9 @@ static void on_keeper_quorum(struct node *node, const uint8_t *bytes)
 }
 
 /*
- * Checks POLL against votequorum's own flags: a vote that counts was polled, and not long ago. During a
- * synchronisation the old one may stand until sync_timeout. A core that is not running cannot expire the
- * vote, but neither can a client ask it.
+ * Checks POLL against votequorum's own flags: if the device's vote counts, a recent poll must have cast it.
+ * During a synchronisation the old vote may last until sync_timeout. A core that is not running is skipped,
+ * because it can neither expire the vote nor answer a client.
  */
 static void check_cast(const struct stack_host *host, uint32_t flags)
 {
@@ -176,8 +178,8 @@ static void on_registered(struct stack_host *host, enum cs_error error)
 }
 
 /*
- * The device must be told the same as the keeper, except during a synchronisation: a client that starts
- * tracking then already sees the coming state.
+ * The device must be told the same as the keeper client (core_stack.h). A synchronisation is exempt,
+ * because a client that starts tracking during it already sees the coming state.
  */
 void stack_votes_on_device(struct stack_host *host, bool is_event, const uint8_t *bytes)
 {
@@ -202,8 +204,7 @@ void stack_votes_on_device(struct stack_host *host, bool is_event, const uint8_t
 
 /* ---- the rules that are looked at on the node itself --------------------------------------------------- */
 
-/* POLL: a node that depends on the device's vote has it, for this ring, and for no longer than votequorum may
- * believe it. */
+/* Returns whether the device's last poll has cast YES for this ring, and has not timed out yet. */
 static bool is_voted_for(const struct stack_host *host)
 {
     const struct node *node = host->node;
@@ -236,7 +237,7 @@ static void check_poll(struct stack_host *host)
     }
 }
 
-/* TOLD: what clients of votequorum have been told is true. */
+/* Checks TOLD: the ring and the quorum that votequorum's clients were told must match the core's state. */
 static void check_told(const struct stack_host *host)
 {
     const struct node *node = host->node;

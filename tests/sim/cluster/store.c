@@ -67,7 +67,8 @@ static enum owner_answer keepalive(struct store *store, struct store_request *re
         arbiter = &store->arbiters[store->arbiter_count++];
         *arbiter = (struct store_arbiter){.id = request->id, .made = store->revision + 1};
         if (request->host->id == request->id && !request->host->has_key) {
-            request->host->is_evicted = false; /* it never learned that its first key existed */
+            /* The arbiter never learned that its first key existed, so that key's eviction does not count. */
+            request->host->is_evicted = false;
         }
     }
     arbiter->revision = request->revision = ++store->revision;

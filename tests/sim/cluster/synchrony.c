@@ -1,26 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The promises, as seen by clients of a group:
+ * Checks these guarantees to the clients of a group:
+ *  - GROUP: After a change, the members are the previous members, minus those that left, plus those that
+ *    joined. A client first sees its own join. Only members send messages.
+ *  - RING: Rings with the same ID have the same nodes, and each client sees increasing ring numbers. Clients
+ *    that are in the group when a ring forms see the same members.
+ *  - SYNCHRONY: If two clients' nodes move together from one ring to the next, the clients have received the
+ *    same messages and changes in the old ring, in the same order. That also holds for clients that are in
+ *    the same ring at the end of the run.
+ *  - ORDER: For any two clients in a ring, one client's sequence is a prefix of the other's. But if their
+ *    nodes separate, a client may go on to receive messages from the nodes that stay with it, and skip
+ *    messages that none of those nodes has.
+ *  - ONCE: A client's messages arrive in the order in which they were sent, without duplicates or gaps.
+ *  - SELF: A client that survives receives all its own messages.
  *
- *  GROUP    The members reported with a change are the previous ones, without those who left, with those who
- *  joined. A client
- *           is told of itself first. Messages come from members.
- *  RING     Rings with the same id have the same nodes. Each client's rings have growing numbers. Clients
- *  that are members when
- *           a ring forms have the same members.
- *  SYNCHRONY  Clients whose nodes go together from one ring to the next have received the same in the former:
- *  messages and
- *           changes, in the same order. So have those that are in the same ring at the end.
- *  ORDER    Of any two clients in a ring, what one has received is a beginning of what the other has; but
- *  where they part, one
- *           may continue, without the other's node, with messages of those that come along (it lacks what
- *           none of them has).
- *  ONCE, SELF  A client's messages arrive in the order in which they were sent, none twice and none left out;
- *  it receives
- *           all of its own, if it survives.
- *
- * There is one exception: a message that is cut into pieces and under way while rings merge has lost its
- * beginning for clients that come from a ring other than its sender's; they do not receive it.
+ * There is one exception. If rings merge while a fragmented message is in transit, clients from outside the
+ * sender's ring have missed its first fragment, and do not receive it.
  */
 #include "tests/sim/cluster/synchrony.h"
 
@@ -249,7 +244,8 @@ struct side {
     const struct synchrony_stay *stay;
     size_t at;
     size_t end;
-    node_mask excused; /* senders of which one partly missed message has been skipped */
+    /* The senders for which pass_over() has already excused one missing message. */
+    node_mask excused;
 };
 
 static bool same_item(const struct synchrony_item *a, const struct synchrony_item *b)
@@ -263,7 +259,7 @@ static node_mask sender_bit(const struct side *side, const struct synchrony_item
     return 1u << cluster_index_of(side->log->node->cluster, item->sender.node_id);
 }
 
-/* Has the node been with this one ever since the ring with that number? */
+/* Returns whether `node` has shared every ring with the client's node since the ring numbered `ring_seq`. */
 static bool together_since(const struct side *side, node_mask node, uint64_t ring_seq)
 {
     const struct synchrony_log *log = side->log;
@@ -289,7 +285,10 @@ static bool comes_later(const struct side *side, const struct synchrony_item *it
     return false;
 }
 
-/* Does `other` lack this message because it may have missed its beginning? If so, skips it in `side`. */
+/*
+ * Skips the next message of `side` if `other` lacks it and may have missed its first fragment. Returns true
+ * if it was skipped.
+ */
 static bool pass_over(struct side *side, struct side *other)
 {
     const struct synchrony_item *item = &side->log->items[side->at];

@@ -11,7 +11,7 @@
 
 #define SYNCHRONY_MEMBERS_MAX (2 * SIM_NODES_MAX)
 
-/* A client, unique in its cluster. */
+/* Identifies a CPG client within its cluster. */
 struct synchrony_member {
     uint32_t node_id;
     uint32_t pid;
@@ -87,14 +87,16 @@ struct synchrony_log {
 struct synchrony_log *synchrony_new_log(struct node *node, uint32_t pid, const uint64_t *together_from);
 void synchrony_free(struct world *world);
 
-/* These three log the events that the client receives. */
+/* These three functions log the events that the client receives. */
 void synchrony_on_message(struct synchrony_log *log, struct synchrony_member sender, uint32_t number,
                           uint32_t size, uint64_t since);
 void synchrony_on_change(struct synchrony_log *log, const struct synchrony_change *change);
 void synchrony_on_ring(struct synchrony_log *log, struct totem_ring_id ring, node_mask nodes);
 
-/* The node goes on from one ring to another, with these nodes. (The client may be told of the first only
- * later in this step.) */
+/*
+ * Logs that the node moves from the ring `from` to the ring `next`, together with the nodes `with`. The
+ * client may learn of `from` only later in this step.
+ */
 void synchrony_on_transitional(struct synchrony_log *log, struct totem_ring_id from,
                                struct totem_ring_id next, node_mask with);
 

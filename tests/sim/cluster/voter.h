@@ -11,7 +11,7 @@
 #include "tests/sim/cluster/world.h"
 
 void voter_init(struct node *node);
-/* A new device gets a new voter. The previous one, if it is alive, is an orphan. */
+/* Starts the voter of a new device. If the previous voter is still alive, it keeps running as an orphan. */
 void voter_start(struct node *node);
 /* Gives the voter a command. The voter polls at once. */
 void voter_tell(struct node *node, const struct voting_command *command);

@@ -271,7 +271,9 @@ uint64_t node_clock_reaches(const struct node *node, uint64_t local_ms)
     if (ahead_ms <= 0) {
         return node->world->now_ms;
     }
-    /* Round up, plus one where rounding of the clock could hide the last millisecond. */
+    /*
+     * Round up, and add a margin, because the node's clock is rounded too and could be a millisecond short.
+     */
     return node->world->now_ms + (uint64_t)(ahead_ms - ahead_ms * node->drift_ppm / 1000000) + 1;
 }
 

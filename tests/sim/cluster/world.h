@@ -47,7 +47,7 @@ typedef uint32_t node_mask; /* bit i: nodes[i] of the cluster */
 
 struct network_profile {
     uint32_t delay_ms;        /* the shortest transit time */
-    uint32_t jitter_ms;       /* the most that is randomly added to it */
+    uint32_t jitter_ms;       /* the most that is randomly added to delay_ms */
     uint32_t split_permille;  /* how often a send arrives in several pieces */
     uint32_t linger_permille; /* how often a piece comes late, holding up what is behind it */
 };
@@ -62,10 +62,10 @@ struct pipe {
     bool queued; /* an occurrence for the head is scheduled */
 };
 
-/* One TCP connection. The two ends live and die separately. */
+/* One TCP connection. Each end is opened and closed separately. */
 struct conn {
     struct conn *next; /* links all connections, so that they can be freed */
-    uint32_t serial;   /* later connections have higher ones */
+    uint32_t serial;   /* later connections have higher numbers */
     struct node *node;
     struct arbiter_host *host;
     struct pipe to_arbiter;
@@ -76,12 +76,15 @@ struct conn {
     /* The arbiter's host went down while the connection was open. The device gets a reset when it is back. */
     bool arbiter_end_lost;
     bool device_end_lost;
-    bool device_handshake;  /* the device's end has said hello */
+    bool device_handshake;  /* the device has begun the TLS handshake */
     bool arbiter_handshake; /* START_TLS was carried out */
     bool hello_seen;
-    bool tls;        /* established, seen from the arbiter */
+    bool tls;        /* the arbiter has completed the TLS handshake */
     bool introduced; /* the arbiter has received INIT */
-    /* Messages for the device that wait until the arbiter has proven its ownership (owner_host.c). */
+    /*
+     * Messages for the device that are held until a keep-alive shows that the arbiter has not been evicted
+     * (owner_host.c).
+     */
     struct held_back *held_first;
     struct held_back *held_last;
     uint64_t arbiter_id;
@@ -96,13 +99,13 @@ struct conn {
 /* ---- a node -------------------------------------------------------------------------------------------- */
 
 enum ring_state {
-    RING_DOWN,       /* the node is not there */
+    RING_DOWN,       /* the core is not running */
     RING_GATHER,     /* looking for its peers; the old ring delivers nothing any more */
     RING_SYNC,       /* a ring is installed, services synchronise; votequorum may hold this up */
-    RING_OPERATIONAL /* serving */
+    RING_OPERATIONAL /* the ring is synchronised, and serves clients */
 };
 
-/* What both cores (core.h) show of votequorum. */
+/* Votequorum's state, in the same form for the modelled and the real core (core.h). */
 struct quorum_view {
     bool quorate; /* as last reported to clients; frozen outside RING_OPERATIONAL */
     uint32_t quorum;
@@ -119,8 +122,8 @@ struct quorum_view {
 /* Only for the modelled core (model_totem.h, model_votequorum.h). */
 struct model_core {
     uint64_t ring_seq;    /* the highest ring number seen; survives a restart */
-    uint64_t pending_seq; /* ring about to be installed */
-    uint64_t gather_ms;   /* since when in RING_GATHER */
+    uint64_t pending_seq; /* the number of the ring that is about to be installed */
+    uint64_t gather_ms;   /* when the node entered RING_GATHER */
     bool registered;
     bool alive;
     /*
@@ -128,7 +131,10 @@ struct model_core {
      */
     bool flag_queued;
     bool queued_cast;
-    /* If a NO was cast into a broken ring: when the next ring is due, which applies it. Otherwise 0. */
+    /*
+     * A NO that was cast in a broken ring takes effect only in the next ring. This is when that ring is due,
+     * or 0 if no NO is waiting.
+     */
     uint64_t stuck_until_ms;
     bool has_paused;   /* the node was paused since its last synchronisation */
     bool reloaded;     /* the configuration has changed, but some members have yet to read it */
@@ -145,7 +151,10 @@ struct extended_ledger {
     uint64_t ring_seq; /* the number of the half's ring */
     /* The arbiter's `life` when a majority reported a later ring while the holder was disconnected, or 0. */
     uint32_t superseded_life;
-    /* The arbiter's `life` when the holder gave up the lease by a clean shutdown, or 0. */
+    /*
+     * The arbiter's `life` when the holder gave up the lease by a clean shutdown. It is 0 unless the holder
+     * had reported its membership on that connection.
+     */
     uint32_t ended_life;
     uint32_t offered_s; /* the lease offered in the newest VOTE_INFO */
     uint32_t waits_for; /* the node whose lease is the reason for the newest NACK, or 0 */
@@ -175,7 +184,8 @@ struct ledger {
     enum wire_heuristics heuristics; /* as reported last */
     bool quorate;                    /* from the last quorum list on now_conn */
     /*
-     * If the node has confirmed a NACK but still reports quorum: until when its vote may count. Otherwise 0.
+     * Until when the vote may still count, if the node has confirmed a NACK but still reports quorum.
+     * Otherwise this is 0.
      */
     uint64_t stuck_until_ms;
     bool clean_shutdown; /* the device has shut down cleanly, so only stuck_until_ms counts */
@@ -227,11 +237,14 @@ struct waits {
     unsigned steady_looks; /* checks in a row at which the device worked in the same ring */
     unsigned served_looks; /* checks in a row at which it also had the arbiter's ACK */
     uint64_t held;         /* the number of the newest lease that it is known to have received */
-    /* For each node: the number of its last lease after which it shared a ring with this node. */
+    /*
+     * For each node, the number of its newest extended lease that this node knows to have ended, because the
+     * two nodes have shared a ring since.
+     */
     uint64_t seen_end[SIM_NODES_MAX];
     /*
-     * The node was removed from the list with an agreement on its disk, and all nodes have not had the vote
-     * together since.
+     * The node was removed from the node list while it had an agreement on its disk. The flag is cleared once
+     * all nodes have had the vote together.
      */
     bool was_removed;
 };
@@ -242,7 +255,10 @@ struct node_data {
     struct wire_ring_id ring;  /* the ring in which the node last replicated */
     bool has_written;          /* the node has written in that ring */
     uint64_t current_until_ms; /* the node must not be refused as stale before this time */
-    /* Where and when an ACK made the node current. joined_conn is cleared once that must be on record. */
+    /*
+     * The connection, arbiter process and time of the ACK that made the node current. joined_conn is cleared
+     * once the arbiter must have recorded that.
+     */
     const struct conn *joined_conn;
     uint32_t joined_life;
     uint64_t joined_ms;
@@ -277,7 +293,10 @@ struct cluster_restart {
     node_mask recorded;
     /* The newest write of the record has failed. */
     bool write_failed;
-    /* Only the nodes of this ring had grants, and the record was stored. Otherwise `holders` is 0. */
+    /*
+     * The nodes that were the only holders of grants when the record was stored, and their ring. `holders` is
+     * 0 if other grants remained, or the record was not stored.
+     */
     node_mask holders;
     struct wire_ring_id ring;
     /* A new arbiter has started, and has yet to serve the holders. */
@@ -336,16 +355,21 @@ struct node {
     enum ring_state ring_state;
     node_mask members;
     struct wire_ring_id ring; /* the newest installed ring */
-    bool first_ring;          /* has had a ring since it booted */
+    bool first_ring;          /* the node has had a ring since it booted */
     struct quorum_view view;
     struct model_core model;
     struct stack_host *host; /* the real core's state; NULL if it has never run */
-    /* Since when the node has shown quorum beside a serving node that has dropped it, or 0. */
+    /*
+     * Since when the node has shown quorum although another quorate node has dropped it from its ring, or 0.
+     */
     uint64_t shown_since_ms;
-    /* Since when the node's old quorum has been frozen beside another quorate partition (check.h), or 0. */
+    /*
+     * Since when the node has kept showing its old ring's quorum while another partition is quorate, or 0.
+     * See FROZEN in check.h.
+     */
     uint64_t frozen_since_ms;
 
-    /* The voter of our agent, and an older one that its agent has left behind (voter.h). */
+    /* The voter of the running agent, and possibly an orphaned voter of an earlier agent (voter.h). */
     struct voter_host {
         struct node *node;
         bool alive;
@@ -356,7 +380,7 @@ struct node {
 
     /* The device. */
     const struct device_ops *ops;
-    void *device;         /* NULL: no process */
+    void *device;         /* NULL if the device is not running */
     bool device_wanted;   /* the device is meant to be running */
     bool device_stopping; /* our agent hands the election over before it exits */
     bool device_paused;
@@ -412,10 +436,11 @@ enum programs { PROGRAMS_OURS, PROGRAMS_UPSTREAM_CORE, PROGRAMS_UPSTREAM_DEVICE,
 struct lan {
     uint32_t loss_permille;
     uint32_t duplicate_permille;
-    uint32_t late_permille; /* this share takes up to late_ms_max; the rest 0 or 1 ms */
+    /* This share of the datagrams is delayed by up to late_ms_max. The rest take 0 or 1 ms. */
+    uint32_t late_permille;
     uint32_t late_ms_max;
-    node_mask blocked[SIM_NODES_MAX]; /* by sender: who does not hear it */
-    node_mask narrow[SIM_NODES_MAX];  /* by sender: who receives only its small datagrams */
+    node_mask blocked[SIM_NODES_MAX]; /* for each sender, the nodes that do not hear it */
+    node_mask narrow[SIM_NODES_MAX];  /* for each sender, the nodes that get only its small datagrams */
     uint32_t idle_visits;             /* idle visits before the token is held; 0: the default */
 };
 
@@ -445,8 +470,8 @@ struct sim_cluster {
      */
     uint64_t healed_ms;
     struct synchrony_log *logs;
-    uint64_t
-        contradiction_ms; /* since when the reports at the arbiter contradict each other; 0: they do not */
+    /* Since when the nodes' reports to the arbiter have contradicted each other, or 0 if they agree. */
+    uint64_t contradiction_ms;
 };
 
 /* ---- the arbiter's side -------------------------------------------------------------------------------- */
@@ -461,7 +486,7 @@ struct sim_file {
 struct arbiter_host {
     struct world *world;
     const char *name;
-    struct arbiter *arbiter; /* NULL: not running */
+    struct arbiter *arbiter; /* NULL while the arbiter is not running */
     struct arbiter_settings settings;
     struct actions actions;
     struct timer timer;
@@ -490,9 +515,9 @@ struct arbiter_host {
     uint32_t persist_fail_permille; /* how often a write fails */
     uint32_t persist_volatile_permille;
     uint64_t points;         /* the possible crash points passed so far */
-    uint64_t crash_at_point; /* 0: never */
+    uint64_t crash_at_point; /* the value of `points` at which to crash, or 0 for never */
     enum arbiter_crash crash_kind;
-    uint32_t restart_ms; /* how long it stays dead */
+    uint32_t restart_ms; /* how long the arbiter stays down */
     uint64_t started_ms;
     unsigned crashes;
 
@@ -500,11 +525,11 @@ struct arbiter_host {
     struct owner *owner;
     struct timer owner_timer;
     uint64_t id;
-    uint64_t group;     /* ID of the store at its first keep-alive */
+    uint64_t group;     /* the store's ID at this arbiter's first keep-alive */
     bool has_key;       /* the arbiter has learned that its key exists */
     bool is_evicted;    /* its key was deleted, whether or not the arbiter knows */
-    bool store_blocked; /* it does not reach the store */
-    bool nodes_blocked; /* no node reaches it */
+    bool store_blocked; /* the arbiter cannot reach the store */
+    bool nodes_blocked; /* no node can reach the arbiter */
 };
 
 /* The store that several arbiters share (store.h). */
@@ -517,7 +542,7 @@ struct store {
     } arbiters[STORE_ARBITERS_MAX];
     unsigned arbiter_count;
     struct store_cluster {
-        uint64_t revision; /* 0: there is no such key */
+        uint64_t revision; /* 0 if the key does not exist */
         uint64_t owner;
         uint8_t *record;
         size_t size;
@@ -536,7 +561,7 @@ enum sim_cores { CORES_BY_SEED, CORES_MODELLED, CORES_REAL };
 
 /* ---- the world ----------------------------------------------------------------------------------------- */
 
-/* What a run has exercised of voting without the arbiter. */
+/* Counters that show which cases a run has reached, mostly of voting without the arbiter. */
 enum sim_count {
     COUNT_EXTENDED,      /* an extended lease was offered */
     COUNT_KEPT_EXTENDED, /* a lone node was quorate only by an extended lease */
@@ -548,7 +573,7 @@ enum sim_count {
     COUNT_CONFIRMED_OFF,
     COUNT_REPLACED,
     COUNT_DISK_RESET,
-    COUNT_STALE,       /* a node was refused that lacked a protected write */
+    COUNT_STALE,       /* a node was refused, and did lack a protected write */
     COUNT_HANDED_BACK, /* a winner shut down at once, so the previous nodes were current again */
     COUNT_RESUMED,     /* RESUME applied to a restart or a takeover */
     COUNT_KINDS
@@ -599,12 +624,13 @@ struct world {
     uint32_t first_ack_life;
     const struct node *first_ack;
     const struct node *last_ack;
-    uint64_t excused;         /* instants with split brain that the upstream device alone is to blame for */
-    uint64_t deliveries;      /* messages delivered to the CPG clients of real cores */
-    uint64_t rings;           /* rings that real cores formed, counted at each member */
-    uint64_t reform_permille; /* the slowest ring after the last fault, relative to its bound */
-    uint64_t core_defects;    /* instants with split brain that upstream's votequorum is to blame for */
-    /* The longest time for which a dropped node has shown quorum beside a rival. */
+    uint64_t excused;    /* instants with split brain that the upstream device alone is to blame for */
+    uint64_t deliveries; /* messages delivered to the CPG clients of real cores */
+    uint64_t rings;      /* rings that real cores formed, counted at each member */
+    /* The longest time that a ring took to form after the last fault, relative to the time allowed. */
+    uint64_t reform_permille;
+    uint64_t core_defects; /* instants with split brain that upstream's votequorum is to blame for */
+    /* The longest time for which a node still showed quorum after a quorate rival had dropped it. */
     uint64_t overlap_ms[PROGRAMS_KINDS];
     uint64_t faults;
     uint64_t counts[COUNT_KINDS];
@@ -612,9 +638,10 @@ struct world {
     unsigned strikes;
     /* These two flags are cleared when all nodes have had the vote together for a while. */
     bool records_lost;
-    bool image_is_current; /* the spare disk is a copy that the agreement cannot tell from the original */
-    bool has_overlay;      /* the arbiter's disk is reset to the spare copy at each boot */
-    void *scenario;        /* canon.c's struct run */
+    /* The spare disk is so recent a copy that the agreement's ID would not reveal a swap. */
+    bool image_is_current;
+    bool has_overlay; /* the arbiter's disk is reset to the spare copy at each boot */
+    void *scenario;   /* canon.c's struct run */
 };
 
 void world_init(struct world *world);
@@ -627,8 +654,10 @@ struct sim_cluster *world_add_cluster(struct world *world, const struct cluster_
                                       unsigned node_count, const struct device_ops *const *ops,
                                       const struct core_ops *core);
 
-/* Takes the next occurrence and checks its effects. False when the run has ended (done, failed, or nothing
- * left). */
+/*
+ * Runs the next occurrence, and checks its effects. Returns false if the run is done, has failed, or has no
+ * occurrences left.
+ */
 bool world_step(struct world *world);
 
 void world_mix(struct world *world, uint64_t value);
@@ -637,7 +666,7 @@ void world_fail(struct world *world, const char *rule, const char *format, ...)
 void world_note(struct world *world, const struct node *node, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* The timeline is written only if somebody will read it. */
+/* Adds a line to the timeline. Does nothing unless the run is traced. */
 #define NOTE(world, ...) ((world)->tracing ? world_note((world), __VA_ARGS__) : (void)0)
 
 node_mask cluster_all(const struct sim_cluster *cluster);

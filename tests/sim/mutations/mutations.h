@@ -12,12 +12,12 @@
 enum {
     MUTATION_none,
 
-    /* Not a defect: see upstream.patch. */
+    /* Selects a model of upstream's behaviour instead of turning off a rule. See upstream.patch. */
     MODEL_OF_UPSTREAM,
 
-    /* In qsim's models of the daemons' I/O and of etcd. */
-    MUTATION_proof,         /* answers are sent without proof that the arbiter has not been evicted */
-    MUTATION_overtaking,    /* a NACK overtakes an ACK that is waiting for that proof */
+    /* These mutations are in qsim's models of the daemons' I/O and of etcd. */
+    MUTATION_proof,         /* answers leave before a keep-alive has ruled out an eviction */
+    MUTATION_overtaking,    /* a NACK overtakes an ACK that waits for a keep-alive */
     MUTATION_compare,       /* a record is written even if it has changed since it was read */
     MUTATION_unanswered,    /* a write without an answer is assumed to have failed */
     MUTATION_bare_forget,   /* a cluster is released by deleting its record unconditionally */

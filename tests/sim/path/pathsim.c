@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whole cores on a network that fails at the worst moment. It partitions, or loses datagrams by type and
- * direction, as an MTU problem does; meanwhile nodes restart. Unlike the random loss of qsim, a fault begins
- * at a chosen message, typically while a new ring synchronises.
+ * Runs whole cores on a network that fails at the worst moment. The network partitions, or loses datagrams by
+ * type and direction, as an MTU problem does; meanwhile nodes restart. Unlike the random loss of qsim, a
+ * fault begins at a chosen message, typically while a new ring synchronises.
  *
  *   pathsim FIRST_SEED COUNT [--timeline]
  */
@@ -252,7 +252,7 @@ static void run_scene(uint32_t scene)
         tick();
 }
 
-/* Returns the failure, or NULL. */
+/* Runs one seed. Returns the description of its failure, or NULL if it passed. */
 static const char *run_seed(uint64_t seed)
 {
     const struct setup *setup = &setups[seed % ARRAY_COUNT(setups)];

@@ -1,20 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The promises:
- *
- *  RING     Nodes in a ring with the same id have the same members. Each node's rings have growing numbers. A
- *  transitional
- *           change has only nodes of both the old and the new ring, and both changes correctly name those
- *           that left and joined.
- *  ORDER    Messages of one ring are delivered by all its nodes in the same order: of two nodes, what one has
- *  delivered is a
- *           beginning of what the other has.
- *  SYNCHRONY  Nodes that go together from one ring to the next have delivered the same messages before the
- *  transitional
- *           change, and the same between it and the regular one.
- *  MEMBER   A message is delivered in a ring that its sender belongs to.
- *  ONCE     Each sender's messages arrive in the order in which they were sent, none twice.
- *  SELF     A node that survives delivers what it sent.
+ * Checks these guarantees of the ring:
+ *  - RING: Rings with the same ID have the same members, and each node sees increasing ring numbers. A
+ *    transitional change lists only nodes that are in both the old and the new ring. Both the transitional
+ *    and the regular change correctly name the nodes that left and joined.
+ *  - ORDER: All nodes of a ring deliver its messages in the same order. For any two nodes, one node's
+ *    sequence is a prefix of the other's.
+ *  - SYNCHRONY: Nodes that move together from one ring to the next deliver the same messages before the
+ *    transitional change, and the same messages between that and the regular change.
+ *  - MEMBER: A message is delivered in a ring that its sender belongs to.
+ *  - ONCE: Each sender's messages arrive in the order in which they were sent, without duplicates.
+ *  - SELF: A node that survives delivers all its own messages.
  */
 #include "tests/sim/ring/check.h"
 

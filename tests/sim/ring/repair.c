@@ -28,7 +28,10 @@
 #define HICCUP_US (5 * SECOND_US)
 #define SETTLE_US (15 * SECOND_US)
 #define WATCH_US (10 * SECOND_US)
-/* Nodes notice the repair one after the other, which can cost a commit token and a consensus timeout. */
+/*
+ * The time allowed for rings to merge. Nodes notice the repair one after the other, which can cost a commit
+ * token and a consensus timeout.
+ */
 #define REUNION_US (3 * SECOND_US)
 #define BACKOFF_US (45 * SECOND_US)
 #define RESTARTS 4
@@ -140,8 +143,9 @@ void repair_link(struct ring_world *world, uint64_t *whole_us)
 /* ---- everyday faults ---- */
 
 /*
- * Do an affected node and one of the others both run upstream? Then the second believes whatever the
- * first says about healthy nodes, and no JOIN can take that back (docs/design/ring.md).
+ * Returns whether upstream's core runs both on a node in `degraded` and on a healthy node. The healthy node
+ * then believes whatever the degraded node says about the others, and no JOIN can undo that
+ * (docs/design/ring.md).
  */
 static bool has_upstream_believer(const struct ring_world *world, uint32_t degraded)
 {
@@ -164,7 +168,10 @@ void repair_start(struct ring_world *world, uint64_t *whole_us)
     pass_for(world, false, AFTER_US);
 }
 
-/* As with knet, each end of each link decides by itself when the link is up. */
+/*
+ * Brings the node's links up at random times within `skew_us`. As with knet, each end of a link decides by
+ * itself when the link is up.
+ */
 static void bring_links_up(struct ring_world *world, uint32_t id, uint32_t skew_us)
 {
     memset(world->blocked, 0, sizeof(world->blocked));
@@ -179,7 +186,7 @@ static uint32_t any_other(struct ring_world *world, uint32_t id)
     return (id + prng_below(&world->prng, world->node_count - 1)) % world->node_count + 1;
 }
 
-/* All links but one are up at once. Until that one follows, the network looks half deaf. */
+/* Brings all links up at once, except for one link of this node, which follows after `skew_us`. */
 static void leave_one_link_slow(struct ring_world *world, uint32_t id, uint32_t skew_us)
 {
     const uint32_t other = any_other(world, id);
@@ -201,7 +208,10 @@ static uint64_t any_absence_us(struct ring_world *world, bool races)
 static void take_away(struct ring_world *world, uint32_t id, bool busy, uint32_t skew_us, bool races)
 {
     const uint64_t away_us = any_absence_us(world, races);
-    /* Upstream nodes believe what a node says after a pause, however long it was: that is a race, too. */
+    /*
+     * In a cluster with upstream nodes, a pause counts as a race. They believe what a node says after a
+     * pause, however long the pause was.
+     */
     const bool may_pause = races || world->upstream == 0;
 
     switch (prng_between(&world->prng, may_pause ? 0 : 1, 3)) {
@@ -250,7 +260,7 @@ static void restart(struct ring_world *world, bool races, uint64_t *whole_us)
     for (int i = 0; i < RESTARTS && world->check.failure[0] == '\0'; i++) {
         const uint32_t id = prng_between(&world->prng, 1, world->node_count);
         const bool may_quarrel = races && has_upstream_believer(world, UINT32_C(1) << id);
-        /* Our nodes may back off after a quarrel. */
+        /* Allow more time if nodes may declare each other failed, because our nodes then back off. */
         const uint64_t bound_us = may_quarrel ? BACKOFF_US : WHOLE_US;
 
         world->healthy = may_quarrel ? 0 : ~(UINT32_C(1) << id);
@@ -288,7 +298,10 @@ static uint32_t narrow(struct ring_world *world)
         world->narrow[id][other] = (ways & 1) != 0;
         world->narrow[other][id] = (ways & 2) != 0;
     }
-    /* A token that is never held spins as fast as the network allows, so a fast network is expensive. */
+    /*
+     * Slow the network down in most runs. A token that is never held circulates as fast as the network
+     * allows, which is expensive to simulate.
+     */
     if (world->settings.cancel_token_hold_on_retransmit && !prng_chance(&world->prng, FAST_PERMILLE))
         world->jitter_us = prng_between(&world->prng, JITTER_US_MAX / 10, JITTER_US_MAX);
     tell(world, "large datagrams are lost");
@@ -404,7 +417,7 @@ static void check_settled(struct ring_world *world, bool busy, bool keeps_majori
         check_fail(&world->check, "SETTLE: %d nodes hear each other, but no such ring delivers", wanted);
 }
 
-/* Returns how long the rings took to merge. */
+/* Repairs all paths, and returns how long the rings took to merge. */
 static uint64_t repair(struct ring_world *world, bool busy, uint64_t bound_us)
 {
     uint64_t whole_us;
@@ -504,7 +517,10 @@ void repair_mixed_any(struct ring_world *world, uint64_t *whole_us)
         printf("# upstream nodes, as bits: %#x\n", world->upstream);
     deafen(world, a, b, prng_between(&world->prng, 1, 3));
     if ((world->upstream & ends) == ends && world->upstream != ends) {
-        /* Both ends and a node between them are upstream: they never stop fighting (docs/design/ring.md). */
+        /*
+         * If both ends and a node between them run upstream's core, the rings never settle
+         * (docs/design/ring.md). So check only the recovery after the repair.
+         */
         talk_for(world, false, SETTLE_US);
         *whole_us = repair(world, false, BACKOFF_US);
         return;

@@ -8,37 +8,46 @@
 
 #include "tests/sim/ring/world.h"
 
-/* Fewer than half of the nodes are cut off. *whole_us: from the repair until all are one ring. */
+/*
+ * Cuts off fewer than half of the nodes. *whole_us is set to the time from the repair until all nodes are in
+ * one ring.
+ */
 void repair_partition(struct ring_world *world, uint64_t *whole_us);
 
-/* A link swallows the token for a moment; one of its ends learns when it is up again. */
+/* Breaks a link briefly, so that the token is lost. One of its ends is told when the link is up again. */
 void repair_link(struct ring_world *world, uint64_t *whole_us);
 
-/* One node after the other leaves, dies, pauses or is cut off, and returns. Some may be upstream nodes. */
+/*
+ * Makes one node after another leave, die, pause or be cut off, and then return. Some nodes may run
+ * upstream's core.
+ */
 void repair_restarts(struct ring_world *world, uint64_t *whole_us);
 /* Like repair_restarts(), but each node returns just when the others declare it failed. */
 void repair_races(struct ring_world *world, uint64_t *whole_us);
 
-/* Large datagrams to or from one node are lost for some seconds. */
+/* Drops large datagrams to or from one node for some seconds. */
 void repair_hiccup(struct ring_world *world, uint64_t *whole_us);
-/* Large datagrams to or from one node are lost until the rings have settled. */
+/* Drops large datagrams to or from one node until the rings have settled. */
 void repair_narrow(struct ring_world *world, uint64_t *whole_us);
 
-/* Random pairs of nodes do not hear each other, in one direction or in both. */
+/* Breaks the paths between random pairs of nodes, in one direction or in both. */
 void repair_deaf(struct ring_world *world, uint64_t *whole_us);
-/* Two of three nodes do not hear each other. They are upstream nodes, or the third one is. */
-void repair_mixed(struct ring_world *world, uint64_t *whole_us);
 /*
- * One path is broken, and random nodes run upstream. Checks what the table in docs/design/ring.md promises.
+ * Breaks the path between two of three nodes. Either those two run upstream's core, or the third node does.
  */
+void repair_mixed(struct ring_world *world, uint64_t *whole_us);
+/* Breaks one path while random nodes run upstream's core. Checks the table in docs/design/ring.md. */
 void repair_mixed_any(struct ring_world *world, uint64_t *whole_us);
-/* All nodes start at once. They must be one ring before any token timeout expires. */
+/* Starts all nodes at once. They must form one ring before any token timeout expires. */
 void repair_start(struct ring_world *world, uint64_t *whole_us);
 
-/* Which ends of a broken path run upstream. In each case, some bystander (any other node) does too. */
+/*
+ * In a quarrel, the nodes at the ends of a broken path declare each other failed. This enum says which of
+ * them run upstream's core. In each case, at least one other node (a bystander) does too.
+ */
 enum quarrel { QUARREL_ONE_END, QUARREL_BOTH_ENDS, QUARREL_BOOTING_END, QUARREL_COUNT };
 
-/* Sums over runs. */
+/* The cost of quarrels, summed over several runs. */
 struct quarrel_cost {
     uint64_t watched_ms;
     uint64_t outage_ms;  /* time without a majority in an operational, synchronised ring */
@@ -46,8 +55,8 @@ struct quarrel_cost {
 };
 
 /*
- * Adds to *cost what such a fault costs a cluster with at least one node of ours, or the same cluster with
- * upstream nodes only. QUARREL_BOTH_ENDS needs four nodes or more.
+ * Runs one quarrel, and adds its cost to *cost. At least one node runs our core, unless `all_upstream` is
+ * set. QUARREL_BOTH_ENDS needs four nodes or more.
  */
 void repair_quarrel(struct ring_world *world, enum quarrel quarrel, bool all_upstream,
                     struct quarrel_cost *cost);

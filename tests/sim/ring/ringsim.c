@@ -24,8 +24,10 @@
 #define TAP_SEEDS 300
 #endif
 #define MUTATION_SEEDS 10000 /* the search ends at the first seed that fails */
-/* How long a run may take after the last fault, beyond token and consensus timeout: for rings begun while
- * late datagrams from the time of the faults still arrive, and for a merge. */
+/*
+ * The time allowed for recovery, on top of the token and consensus timeouts. It covers a merge, and rings
+ * that are disturbed by late datagrams from the time of the faults.
+ */
 #define EXTRA_US (6 * SECOND_US)
 #define IDLE_VISITS 8
 #define QUIET_US (2 * SECOND_US)
@@ -48,7 +50,7 @@ enum happening {
     HAPPENS_FORGERY
 };
 
-/* What a run consists of. */
+/* The kinds of run. */
 enum scenario {
     SCENARIO_LIFE,
     SCENARIO_PARTITION,
@@ -65,7 +67,7 @@ enum scenario {
 };
 static const struct {
     const char *name;
-    void (*run)(struct ring_world *world, uint64_t *whole_us); /* begins with a whole ring */
+    void (*run)(struct ring_world *world, uint64_t *whole_us); /* called when all nodes are in one ring */
     uint64_t tap_seeds;
 } scenarios[SCENARIO_COUNT] = {
     {"life", NULL, TAP_SEEDS},
@@ -121,7 +123,7 @@ static const struct {
     {"doomed_commit", MUTATION_doomed_commit, SCENARIO_START, 1},
 };
 
-/* Seeds that once failed; --tap runs them besides the first ones. */
+/* Seeds that once failed. --tap runs them in addition to its usual seeds. */
 static const struct {
     enum scenario scenario;
     uint64_t seed;
@@ -353,8 +355,10 @@ static void end_of_faults(struct ring_world *world)
     }
 }
 
-/* A node starts while a stray node with its ID keeps sending all others a MERGE of a ring that does not
- * exist. */
+/*
+ * Restarts a node while an impostor with the same ID keeps sending MERGE messages to the other nodes. The
+ * messages name a ring that does not exist.
+ */
 static void start_beside_a_forger(struct ring_world *world, uint64_t bound_us)
 {
     const uint32_t victim = any_node(world);
@@ -520,8 +524,9 @@ static bool run_quarrel(enum quarrel quarrel, uint64_t seed, bool all_upstream, 
 }
 
 /*
- * Our nodes cannot end a quarrel of upstream ones (docs/design/ring.md), but must not make it much worse. The
- * order of datagrams decides each run, so the margins leave room for chance in 1,000 seeds.
+ * Compares what a broken path costs a mixed cluster and a cluster of upstream nodes. Our nodes cannot stop
+ * upstream nodes from accusing each other (docs/design/ring.md), but must not make it much worse. Each run
+ * depends on the order of datagrams, so the margins allow for chance over 1,000 seeds.
  */
 static bool compare(uint64_t first, uint64_t last, bool verbose)
 {

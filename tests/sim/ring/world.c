@@ -139,7 +139,7 @@ static void tell_join(const struct ring_world *world, struct ring_node *node, co
     memcpy(node->last_join, text, sizeof(text));
 }
 
-/* All receivers share one copy. */
+/* Sends a datagram to its receivers, which all share one copy of it. */
 static void send_datagram(struct ring_world *world, uint32_t from, const struct totem_action *action)
 {
     struct datagram *datagram = new_datagram(action->size);
@@ -478,7 +478,10 @@ static void run_node(struct ring_world *world, struct ring_node *node)
     }
 }
 
-/* Returns the node that is due first, at world->quiet_until_us; NULL if it is not due before `before_us`. */
+/*
+ * Returns the node that is due first, and leaves its due time in world->quiet_until_us. Returns NULL if no
+ * node is due before `before_us`.
+ */
 static struct ring_node *first_due(struct ring_world *world, uint64_t before_us)
 {
     struct ring_node *first = NULL;

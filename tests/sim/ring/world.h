@@ -31,14 +31,14 @@ struct ring_occurrence {
 
 struct ring_node {
     uint32_t id;
-    struct totem *totem; /* NULL: not running */
+    struct totem *totem; /* NULL while the node is not running */
     uint32_t incarnation;
     uint64_t persisted_seq;
     uint64_t damaged_seq;        /* the ring number in the node's file at its first start, or 0 */
     uint64_t stopped_until_us;   /* the process is paused until then */
     uint64_t delay_end_us;       /* the end of TOTEM_ACT_DELAY, or UINT64_MAX */
     uint64_t timer_us;           /* the deadline of `totem` after its last step */
-    struct datagram_queue inbox; /* what arrives while the process stands still */
+    struct datagram_queue inbox; /* the datagrams that arrived during a pause */
     struct check_log *log;
     bool synchronised;
     struct totem_ring_id sync_ring;
@@ -84,14 +84,17 @@ void ring_world_fini(struct ring_world *world);
 /* Schedules an action of the scenario. ring_world_run() returns it to the caller when it is due. */
 void ring_world_plan(struct ring_world *world, uint64_t at_us, int kind, uint32_t node);
 
-/* Runs until something planned is due, which is put into *out, or until `until_us` (false). */
+/*
+ * Runs until a planned action is due, stores it in *out, and returns true. Returns false if `until_us` comes
+ * first.
+ */
 bool ring_world_run(struct ring_world *world, uint64_t until_us, struct ring_occurrence *out);
 
 void ring_world_boot(struct ring_world *world, uint32_t id);
 void ring_world_crash(struct ring_world *world, uint32_t id);
 void ring_world_leave(struct ring_world *world, uint32_t id);
 void ring_world_pause(struct ring_world *world, uint32_t id, uint64_t for_us);
-/* The transport of this running node reports that a link has come up. */
+/* Tells a running node that a link has come up, as its transport would. */
 void ring_world_reachable(struct ring_world *world, uint32_t id);
 /* Sends a forged datagram to node `to`. */
 void ring_world_forge(struct ring_world *world, uint32_t to, const struct totem_message *message);

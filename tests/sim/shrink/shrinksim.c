@@ -68,7 +68,10 @@ static void form_rings(void)
     }
 }
 
-/* With two_node, both of two nodes that have lost each other are quorate: fencing decides. */
+/*
+ * Counts a split brain if the quorate nodes are not all in one ring. The listed nodes are exempt if all of
+ * them are quorate, as happens with two_node, which relies on fencing.
+ */
 static void look_for_two_quorate_rings(const char *when)
 {
     uint32_t quorate = vq_cluster_quorate(&cluster);
@@ -200,7 +203,7 @@ TEST(cleanly_stopped_nodes_are_not_waited_for_after_removal)
     vq_cluster_fini(&cluster);
 }
 
-/* Three of five have vanished: they may be alive. The log says what to do if they are not. */
+/* Three of five nodes are removed, but may still be running. The log says what to do if they are not. */
 TEST(setting_expected_votes_ends_the_wait_for_removed_nodes)
 {
     const struct vq_request request = {.type = VOTEQUORUM_SET_EXPECTED, .votes = 2};
@@ -235,7 +238,7 @@ static void form_and_vote(uint32_t ring, bool vote)
             (void)vq_cluster_poll(&cluster, id, vote); /* the new node's device has not registered */
 }
 
-/* All nodes but the last one run, and expect only each other. */
+/* Starts all nodes but the last, with expected votes that leave out the last node. */
 static void start_without_last(uint32_t count, enum device device, enum growth growth)
 {
     struct vq_request lower = {.type = VOTEQUORUM_SET_EXPECTED, .votes = count - 1};
@@ -262,7 +265,10 @@ static void start_without_last(uint32_t count, enum device device, enum growth g
     assert_int_equal(vq_cluster_quorate(&cluster), running);
 }
 
-/* The last node joins `side`, which may not have noticed the partition yet. The other side keeps the vote. */
+/*
+ * Lets the last node join `side`, which may not have noticed the partition yet. The other side keeps the
+ * vote.
+ */
 static void grow(uint32_t count, enum device device, enum growth growth, bool is_noticed)
 {
     uint32_t new_node = 1u << (count - 1);
@@ -313,7 +319,7 @@ TEST(disabling_either_safeguard_for_added_nodes_causes_split_brain)
     assert_int_not_equal(grow_in_every_way(MUTATION_odd_device), 0);
 }
 
-/* Node 1 is left of five, and the administrator says that one more node will do. */
+/* Only node 1 of five is left, and the administrator lowers the expected votes to two. */
 TEST(manually_lowered_expected_votes_survive_a_rejoining_node)
 {
     const struct vq_request request = {.type = VOTEQUORUM_SET_EXPECTED, .votes = 2};
