@@ -350,7 +350,10 @@ static bool run_logged(struct world *world, struct script_line *line)
     return count == expected;
 }
 
-/* Writes as fields the values that the arbiter keeps only for its status. Times are relative to now. */
+/*
+ * Formats, as key=value fields, the values that the arbiter keeps only for its status. Times are relative to
+ * now.
+ */
 static void describe_status(const struct cluster *cluster, uint64_t now_ms, char line[FIELDS_SIZE])
 {
     fields_add(line, "decided_ms_ago=%" PRIu64 " lacked_record=%d warning=%d", now_ms - cluster->decided_ms,

@@ -262,7 +262,7 @@ int main(int argc, char **argv)
     unsigned number = 0;
     unsigned failed = 0;
 
-    /* Earlier output must be written before an assertion of the arbiter ends the program. */
+    /* Buffer by line, so that no output is lost if an assertion in the arbiter ends the program. */
     setvbuf(stdout, NULL, _IOLBF, 0);
     if (argc == 3 && strcmp(argv[1], "-p") == 0) {
         return print_file(argv[2]);

@@ -196,7 +196,7 @@ static void on_vote_info(struct world *world, struct world_conn *conn)
     note_vote(world, conn, word);
 }
 
-/* Answers are separated by commas, so lists of nodes show as "1+2". */
+/* Adds a presence message to the outputs. Node lists are shown as "1+2", because commas separate outputs. */
 static void note_presence(struct world *world, const struct world_conn *conn)
 {
     char fields[WORLD_OUTPUT_SIZE];
