@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Certificate requests: which of their fields get signed, which certificates are accepted, and invalid files.
+ * Tests certificate requests: which of their fields are signed, which certificates are accepted, and invalid
+ * files.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -128,7 +129,7 @@ TEST(issuing_fails_for_a_malformed_alternative_name)
     assert_null(cert);
 }
 
-/* OpenSSL 3.5 does not verify a request without a version. */
+/* Creates a request and sets its version, without which OpenSSL 3.5 would not verify it. */
 static X509_REQ *new_request(void)
 {
     X509_REQ *request = X509_REQ_new();

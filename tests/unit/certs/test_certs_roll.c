@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * CA rollover and renewal of the arbiter's certificate, with NSS and PEM stores. After each step, the test
- * checks the files, and that the right handshakes succeed.
+ * Tests CA rollover and renewal of the arbiter's certificate, with NSS and PEM stores. After each step, the
+ * test checks the files, and that the right handshakes succeed.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -130,7 +130,7 @@ static void enrol(const struct world *w, int number)
     order.public_key = identity.key;
     good(certs_ca_issue(a, &order, &identity.cert, &why));
     good(certs_node_install(&w->nodes[number], &identity, CERTS_REPLACE_CA_CERTS, &why));
-    identity.ca_certs = NULL; /* borrowed */
+    identity.ca_certs = NULL; /* the list belongs to the CA, so do not free it */
     certs_identity_fini(&identity);
     certs_ca_close(a);
 }

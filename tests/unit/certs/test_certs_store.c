@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* NSS and PEM certificate stores: creation, repair, concurrent use, replacement and file modes. */
+/* Tests NSS and PEM certificate stores: creation, repair, concurrent use, replacement and file modes. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -269,7 +269,7 @@ TEST_WITH(lock_timeout_names_the_process_that_holds_the_lock, set_up_pem, tear_d
     free(parent);
 }
 
-/* The process would give up root if another user could change the database. */
+/* The process drops root only if another user could change the database. Here no other user can reach it. */
 TEST_WITH(opening_a_store_that_only_root_can_reach_does_not_drop_privileges, set_up_nss, tear_down)
 {
     const struct world *w = *state;
@@ -370,7 +370,7 @@ TEST_NSS_AND_PEM(installing_key_certificate_and_ca_creates_the_node_store)
     const struct world *w = *state;
     struct test_cert root = test_cert_ca("Other CA");
     struct test_cert own = test_cert_leaf("alpha", &root);
-    /* Copies, as if they had been read from files. */
+    /* Use copies of the certificates, as if they had been read from files. */
     X509 *cert = X509_dup(own.cert), *ca = X509_dup(root.cert);
     struct certs_identity identity = {.cert = cert, .key = own.key, .ca_certs = sk_X509_new_null()};
     struct certs_identity loaded;

@@ -222,7 +222,7 @@ TEST(invitation_code_yields_only_one_certificate)
                    "was used 0 minutes ago, from 192.0.2.1:5");
 }
 
-/* The arbiter's user writes these files, and root reads them on a terminal. */
+/* Escapes are dangerous because the arbiter's user writes invitations, and root shows them on a terminal. */
 TEST(invitation_with_terminal_escapes_is_rejected_as_damaged)
 {
     const struct world *w = *state;

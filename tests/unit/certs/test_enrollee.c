@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tests whether a node that enrols is the one that was invited, and is in the cluster that has the name. */
+/*
+ * Tests the checks of an enrolling node: it must be the invited node, and must belong to the cluster that
+ * already uses the cluster name.
+ */
 #include <string.h>
 
 #include "certs/logic/enrollee.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The revocation list: which certificates it matches, and its file format. */
+/* Tests the revocation list: which certificates it matches, and its file format. */
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How a tool reacts to a daemon that answers, hangs up, hangs, or sends garbage. (docs/spec/defects.md, tools
- * 1 and 2.)
+ * Tests how a tool reacts to a daemon that answers, hangs up, hangs, or sends garbage. (docs/spec/defects.md,
+ * tools 1 and 2.).
  */
 #include <stdio.h>
 #include <stdlib.h>

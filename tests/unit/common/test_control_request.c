@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Words and replies of the control socket (docs/spec/tools.md section 3). */
+/* Tests the words and replies of the control socket (docs/spec/tools.md section 3). */
 #include <stdio.h>
 #include <string.h>
 

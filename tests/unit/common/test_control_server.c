@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The deadlines of the control socket's clients, which share one timer. */
+/* Tests the deadlines of the control socket's clients, which share one timer. */
 #include <poll.h>
 #include <stdio.h>
 #include <sys/socket.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Dividing a stream into messages (spec section 5.1), and how much memory that may use. */
+/*
+ * Tests how the framer divides a stream into messages (docs/spec/qnet-protocol.md section 5.1), and how much
+ * memory it uses.
+ */
 #include "common/wire/framer.h"
 #include "tests/unit/support/unit.h"
 #include "tests/unit/support/wire_help.h"

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Rate limiting of log lines per peer: a burst, then a trickle, and a count of the suppressed lines. */
+/*
+ * Tests the rate limiting of log lines per peer: a burst, then a trickle, and a count of the suppressed
+ * lines.
+ */
 #include "common/base/log_budget.h"
 #include "tests/unit/support/unit.h"
 

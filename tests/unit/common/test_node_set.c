@@ -9,7 +9,7 @@
 #define IDS 6
 #define MASKS (1u << IDS)
 
-/* These include the extreme values, to catch code that treats an ID as an index or as signed. */
+/* The IDs include extreme values, to catch code that treats an ID as an index or as signed. */
 static const uint32_t id_of[IDS] = {1, 2, 7, 0x7fffffff, 0x80000000, UINT32_MAX};
 
 static struct node_set sets[MASKS]; /* indexed by a mask over id_of */
@@ -147,13 +147,16 @@ TEST(set_is_formatted_as_its_ids_or_as_none)
     assert_string_equal(text, "1,2,7,2147483647,2147483648,4294967295");
 }
 
-/* For any buffer size, the text is terminated, has only whole IDs, and ends in "..." if any are missing. */
+/*
+ * For every buffer size from sizeof("none") up, the text is terminated and has only whole IDs. It ends in
+ * "..." if any IDs are missing.
+ */
 TEST(truncated_text_ends_in_an_ellipsis)
 {
     const char *whole = "1,2,7,2147483647,2147483648,4294967295";
 
     for (size_t size = sizeof("none"); size <= strlen(whole) + 2; size++) {
-        char *text = malloc(size); /* exact, so that the sanitizer sees a byte too many */
+        char *text = malloc(size); /* no spare bytes, so a sanitizer catches any overflow */
 
         assert_non_null(text);
         node_set_text(&sets[MASKS - 1], text, size);

@@ -214,7 +214,7 @@ TEST(error_message_names_the_offending_option)
     assert_string_equal(why.text, "--format: 'xml' must be text or json");
     assert_int_equal(parse("--format"), Q_ERR_INVALID);
     assert_int_equal(parse("-S old=1 -x"), Q_ERR_INVALID);
-    assert_string_equal(why.text, ""); /* getopt has reported it */
+    assert_string_equal(why.text, ""); /* getopt has printed the error itself */
 }
 
 TEST(help_option_stops_parsing_of_later_options)

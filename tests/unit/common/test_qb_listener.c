@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Finding the owner of an IPC service: root, another user, or root in a container. Without root, only the
- * second case is tested.
+ * Tests finding the owner of an IPC service: root, another user, or root in a container. Without root, only
+ * the second case is tested.
  */
 #include <sched.h>
 #include <signal.h>

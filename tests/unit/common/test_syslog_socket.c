@@ -76,7 +76,7 @@ TEST(written_lines_reach_the_log_daemon)
 
 TEST(lines_are_queued_in_order_while_the_log_daemon_is_stuck)
 {
-    enum { COUNT = 3000 }; /* more than any socket queues */
+    enum { COUNT = 3000 }; /* more lines than a socket can queue */
     int fd = open_daemon();
     char text[32];
 

@@ -77,7 +77,7 @@ static void tcp_sockets(int *one, int *other)
     close(listener);
 }
 
-/* Close so that the other end gets a reset. */
+/* Closes a socket so that the other end gets a reset. */
 static void close_with_reset(int fd)
 {
     struct linger linger = {.l_onoff = 1, .l_linger = 0};
@@ -222,7 +222,7 @@ TEST(data_sent_right_after_the_finished_message_is_read)
     tls_pair_fini(&pair);
 }
 
-/* Pass everything from one socket to the other, byte by byte, and let the receiver handle each byte. */
+/* Passes all bytes from one socket to the other, and lets the receiver handle each byte separately. */
 static void pass_bytes(int from, int to, struct tls_channel *receiver, enum q_err *err)
 {
     char byte;
@@ -411,7 +411,7 @@ TEST(clean_shutdown_is_distinguished_from_eof_and_reset)
     connect_pair(&pair);
     tls_pair_write(&pair.client, "last", 4);
     tls_channel_shutdown(&pair.client);
-    /* Data before the shutdown arrives. */
+    /* Data that was sent before the shutdown still arrives. */
     assert_int_equal(tls_channel_read(&pair.server, buf, 8, &count), Q_OK);
     assert_int_equal(tls_channel_read(&pair.server, buf, 8, &count), Q_ERR_CLOSED);
     assert_int_equal(tls_channel_end(&pair.server), TLS_END_CLEAN);

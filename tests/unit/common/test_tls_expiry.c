@@ -52,7 +52,7 @@ TEST(expiry_text_shows_the_date_and_the_number_of_days)
 
 TEST(distant_dates_and_leap_days_are_formatted_correctly)
 {
-    /* Upstream's validity of 1200 months. */
+    /* Upstream's certificates are valid for 1200 months. */
     expect(0, (time_t)4951022400, "expires 2126-11-22 (36524 days left)");
     expect(0, (time_t)0, "expired 1970-01-01 (20779 days ago)");
     expect(0, (time_t)-1, "expired 1969-12-31 (20779 days ago)");

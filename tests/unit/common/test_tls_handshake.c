@@ -17,7 +17,7 @@
 
 #define DAY_S (24L * 60 * 60)
 
-/* One CA and the certificates it signed, made once, because keys take time. */
+/* The certificates are made only once, because generating keys is slow. */
 static struct test_cert ca, foreign_ca, server_cert, client_cert;
 static struct tls_credentials *server_creds;
 
@@ -83,7 +83,7 @@ static void bare_fini(struct bare *b)
     ERR_clear_error();
 }
 
-/* Drive both sides until the server has finished. */
+/* Drives both sides until the server has finished its handshake. */
 static enum q_err bare_handshake(struct bare *b)
 {
     enum q_err err = Q_ERR_AGAIN;
@@ -410,7 +410,7 @@ TEST(burst_of_key_updates_fails_the_connection)
 
 /* --- The device's side ---------------------------------------------------------------------------- */
 
-/* Connect our client to an arbiter with the certificate `own`; returns the client's verdict. */
+/* Connects our client to an arbiter with the certificate `own`. Returns the client's handshake result. */
 static enum q_err client_meets(const struct test_cert *own, bool accept_expired, char *why, size_t size,
                                const char **server_why)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Credentials from NSS databases, made with certutil as the upstream scripts do. */
+/* Tests loading credentials from NSS databases, made with certutil as the upstream scripts do. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +31,7 @@ static bool have_tools(void)
     return access("/usr/bin/certutil", X_OK) == 0 && access("/usr/bin/pk12util", X_OK) == 0;
 }
 
-/* Run certutil -d database -f password with up to 24 more arguments. */
+/* Runs certutil -d database -f password with up to 24 more arguments. */
 static void certutil_with(const struct world *w, const char *database, const char *const *more)
 {
     char *where = NULL;
@@ -418,7 +418,7 @@ TEST(load_error_names_the_missing_certificate_key_or_database)
     assert_int_equal(tls_credentials_load(&src, TLS_ROLE_CLIENT, &creds, &why), Q_ERR_NOT_FOUND);
     assert_non_null(strstr(why.text, "no private key"));
 
-    /* Without trust no peer could be verified. */
+    /* Loading must fail if the CA is not trusted, because no peer could be verified. */
     CERTUTIL(&w, w.device, "-M", "-n", "QNet CA", "-t", ",,");
     src = device_source(&w, NULL);
     assert_int_equal(tls_credentials_load(&src, TLS_ROLE_CLIENT, &creds, &why), Q_ERR_INVALID);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Credentials from PEM files: what is accepted, what is refused, and the messages. */
+/* Tests loading credentials from PEM files: what is accepted, what is refused, and the messages. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -266,7 +266,7 @@ TEST(load_fails_only_if_all_cas_have_expired)
     remove_files(&f);
 }
 
-/* As in a reload: the caller overwrites its pointer only on success. */
+/* The test acts like a daemon that reloads: it keeps its old credentials unless the load succeeds. */
 TEST(failed_reload_leaves_the_old_credentials_usable)
 {
     struct files f = make_files();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The state of a service, from one answer of the probe to the next. */
+/* Tests how the tracker follows the state of a service from one answer of the probe to the next. */
 #include <stdio.h>
 #include <string.h>
 

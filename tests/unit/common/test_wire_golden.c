@@ -64,8 +64,8 @@ TEST(captured_messages_contain_the_required_tlvs)
         load(&wire_vectors[i]);
         assert_true(wire_decode(q_buf_bytes(&bytes), bytes.size, &decoded));
         /*
-         * One captured INIT_REPLY lacks the required lists of supported messages and options, as its INIT
-         * did.
+         * One captured INIT_REPLY lacks the required lists of supported messages and options, because the
+         * INIT that it answers had no such lists.
          */
         assert_int_equal(wire_has_required(&decoded),
                          strncmp(wire_vectors[i].text, "INIT_REPLY error=0 seq", 22) != 0);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which TLVs a receiver requires (spec section 3), and the names of protocol constants. */
+/*
+ * Tests which TLVs a receiver requires (docs/spec/qnet-protocol.md section 3), and the names of protocol
+ * constants.
+ */
 #include "tests/unit/support/unit.h"
 #include "common/base/array.h"
 #include "tests/unit/support/wire_help.h"
@@ -8,11 +11,16 @@
 #define ANY (-1)
 
 /*
- * The required TLVs from section 3 of docs/spec/qnet-protocol.md, written independently of the code's table.
+ * The TLVs that each message type must contain, from section 3 of docs/spec/qnet-protocol.md. This table was
+ * written from the specification, not copied from the codec, so that it can catch the codec's mistakes.
  */
 static const struct {
     enum wire_type type;
-    int discriminator; /* list type of NODE_LIST, error of INIT_REPLY */
+    /*
+     * Selects a variant of the message: the list type for NODE_LIST, or the error code for INIT_REPLY. It is
+     * ANY if the required TLVs depend only on the type.
+     */
+    int discriminator;
     uint8_t slots[8];
     uint8_t count;
 } expected[] = {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a message may contain, TLV by TLV: lengths, values, repetition, nesting (spec sections 4 and 5.2). */
+/*
+ * Tests the rules for each TLV: lengths, values, repetition and nesting (docs/spec/qnet-protocol.md sections
+ * 4 and 5.2).
+ */
 #include <stdio.h>
 
 #include "tests/unit/support/unit.h"
@@ -326,14 +329,14 @@ TEST(tlvs_nested_in_a_node_info_are_validated_like_top_level_tlvs)
 {
     assert_true(decode_node_info_hex("03e8000212340009000400000001")); /* unknown TLV inside */
     assert_true(decode_node_info_hex("00090004000000010009000400000002"));
-    assert_int_equal(decoded.u.node_list.nodes[0].node_id, 2); /* the last wins */
+    assert_int_equal(decoded.u.node_list.nodes[0].node_id, 2); /* the last node ID wins */
     assert_false(decode_node_info_hex("00090004000000010009000400000000"));
     assert_true(decode_node_info_hex("00090004000000000009000400000002"));
     assert_false(decode_node_info_hex("000900040000000100")); /* stray bytes */
     assert_false(decode_node_info_hex("00090004000000010000"));
     assert_false(decode_node_info_hex("0009000400000001000000"));
     assert_false(decode_node_info_hex("0009000400000001000f0005000000")); /* overrun */
-    assert_false(decode_node_info_hex("000900030000010009000400000001")); /* length */
+    assert_false(decode_node_info_hex("000900030000010009000400000001")); /* wrong length */
     assert_false(decode_node_info_hex("00090004000000010010000100"));     /* state 0 */
     assert_false(decode_node_info_hex("00090004000000010010000104"));     /* state 4 */
     assert_true(decode_node_info_hex("00090004000000010010000103"));
@@ -358,7 +361,9 @@ TEST(nested_tlvs_do_not_set_top_level_fields)
     assert_int_equal(decoded.seq, 0);
 }
 
-/* Like the upstream arbiter: types that do not belong in a node info may contain anything that fits. */
+/*
+ * As in upstream's arbiter, a TLV that does not belong in a node info is not validated, as long as it fits.
+ */
 TEST(unrelated_tlvs_in_a_node_info_are_ignored)
 {
     char hex[64];

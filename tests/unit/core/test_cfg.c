@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The cfg service as clients and other nodes see it: nodes and links, reload, killing a node, shutdown
+ * Tests the cfg service as clients and other nodes see it: nodes and links, reload, killing a node, shutdown
  * vetoes, and truncated input. The offsets are those of docs/spec/corosync-ipc.md section 4 and totem-wire.md
  * section 8.6.
  */
@@ -15,7 +15,7 @@
 
 #define ME 2
 #define PRIVATE_ID 0x1122334455667788
-#define A 11 /* connections */
+#define A 11 /* A, B and C are connection IDs */
 #define B 12
 #define C 13
 
@@ -183,7 +183,7 @@ TEST(address_request_returns_the_addresses_of_the_node)
                                   0,  0, 0, 9, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0};
     const uint8_t *bytes;
 
-    for (uint32_t id = 0; id <= 2; id += 2) { /* 0: this node */
+    for (uint32_t id = 0; id <= 2; id += 2) { /* node ID 0 means this node */
         send_u32(A, NODE_ADDRESSES, id);
         bytes = out_answer(&driver, A, 11, 64, CS_ERROR_OK);
         assert_int_equal(ipc_get_u32(bytes, 24), 2);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A new key for the ring: which node announces what, and when the key is used (docs/spec/totem-protocol.md
- * section 15.5). */
+/*
+ * Tests the change to a new key for the ring: which node announces what, and when the key is used
+ * (docs/spec/totem-protocol.md section 15.5).
+ */
 #include <string.h>
 
 #include "core/services/cfg/cfg.h"

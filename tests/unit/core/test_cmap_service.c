@@ -188,7 +188,7 @@ TEST(set_rejects_read_only_keys_and_invalid_names_or_values)
     send_adjust(A, "system.any", 1);
     (void)out_answer(&driver, A, 3, 24, CS_ERROR_ACCESS);
 
-    memset(name, 'n', 256); /* fills the field, which is one more than the limit */
+    memset(name, 'n', 256); /* the name fills the field, and so exceeds the limit by one */
     name[256] = '\0';
     send_set(A, name, CMAP_BINARY, large, CMAP_VALUE_MAX);
     (void)out_answer(&driver, A, 0, 24, CS_ERROR_NAME_TOO_LONG);

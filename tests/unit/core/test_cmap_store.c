@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The key/value map (docs/spec/corosync-ipc.md section 5): every type with every operation, names, iteration
- * while the map changes, every combination of a tracker's bits, and the limits.
+ * Tests the key/value map (docs/spec/corosync-ipc.md section 5): every type with every operation, names,
+ * iteration while the map changes, every combination of a tracker's bits, and the limits.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Reloading the configuration (docs/spec/corosync-conf.md section 9): which values change, which are kept,
- * which are refused, and the order in which keys are updated.
+ * Tests reloading the configuration (docs/spec/corosync-conf.md section 9): which values change, which are
+ * kept, which are refused, and the order in which keys are updated.
  */
 #include "common/base/array.h"
 #include "core/config/votequorum_config.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The core's configuration on a simulated host: what errors say and where, the facts that it asks for,
- * defaults, and the derived keys. tests/integration/test_core_config.py shows that the verdicts are those
- * of the upstream daemon.
+ * Tests the core's configuration on a simulated host: error messages and their positions, lookups on the
+ * host, defaults and derived keys. tests/integration/test_core_config.py compares the results with upstream's
+ * daemon.
  */
 #include "common/base/array.h"
 #include "common/base/conf_reader.h"

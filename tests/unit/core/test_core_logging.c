@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The core's log: writing never waits, lines of subsystems go to their targets, in the right format. */
+/*
+ * Tests the core's log: writing never blocks, and each subsystem's lines reach its targets in the right
+ * format.
+ */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -85,7 +88,10 @@ TEST_WITH(logging_to_a_full_pipe_drops_lines_instead_of_blocking, NULL, NULL)
     }
     assert_true(lines > LOG_WRITER_MAX / 2 / sizeof(line));
     assert_true(lines < count);
-    assert_true(told <= 2); /* may be 0, since the notice needs a later line to go with */
+    /*
+     * The notice about dropped lines may be missing, because it is written only together with a later line.
+     */
+    assert_true(told <= 2);
     fclose(reader);
     log_writer_stop();
 }

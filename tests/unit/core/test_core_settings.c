@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The command line of corosync-core: the upstream daemon's options, long names, paths that still work after a
- * change of directory. */
+/*
+ * Tests the command line of corosync-core: upstream's options, their long names, and paths that must still
+ * work after a change of directory.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

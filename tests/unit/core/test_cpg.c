@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Requests and events of the cpg service while the membership is stable. */
+/* Tests the requests and events of the cpg service while the membership is stable. */
 #include "common/base/array.h"
 #include "tests/unit/core/support/cpg_cluster.h"
 

@@ -229,7 +229,7 @@ static void put(struct peer_message *message, size_t offset, uint32_t value)
     totem_put_u32(message->bytes + offset, value, message->order);
 }
 
-/* Unused bytes are garbage, as they may be with upstream nodes. */
+/* Starts a peer's message. Unused bytes are filled with garbage, as they may be on upstream nodes. */
 static void begin(struct peer_message *message, uint32_t function, size_t size)
 {
     memset(message->bytes, 0xEE, size);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Real-time priority: what a process and its children get, and what is logged. The tests run in child
+ * Tests real-time priority: what a process and its children get, and what is logged. The tests run in child
  * processes that have dropped privileges.
  */
 #include <errno.h>

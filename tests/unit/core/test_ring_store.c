@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Ring state across a restart: files that match upstream's byte for byte, and invalid files. */
+/*
+ * Tests the files that keep the ring's state across a restart. They must match upstream's byte for byte, and
+ * invalid files must be handled.
+ */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -26,7 +26,7 @@
 
 enum outcome { LOCKED, UNLOCKED, IMPOSSIBLE };
 
-/* Keeps only `kept` of all capabilities. */
+/* Drops all capabilities except `kept`. */
 static bool drop_all_but(unsigned kept)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};

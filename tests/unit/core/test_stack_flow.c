@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A whole node whose application sends more than the ring can carry. */
+/* Tests a whole node whose application sends more than the ring can carry. */
 #include "core/services/ipc_wire.h"
 #include "tests/unit/core/support/stack_cluster.h"
 #include "tests/unit/support/unit.h"
@@ -68,7 +68,7 @@ static uint32_t fill_queue(uint32_t most)
     return count;
 }
 
-/* cpg messages get no answer, so one that does not fit would be lost unnoticed. */
+/* CPG messages get no answer, so a message that did not fit into the queue would be lost unnoticed. */
 TEST(flow_control_leaves_room_for_the_largest_message)
 {
     uint32_t count;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How long a node reports the former ring's quorum (core/stack/overdue.c). */
+/* Tests for how long a node keeps reporting the previous ring's quorum (core/stack/overdue.c). */
 #include <string.h>
 
 #include "common/base/array.h"
@@ -58,7 +58,7 @@ static bool was_told_quorate(uint64_t conn)
     return stack_message_u32(stack_cluster_event(&cluster, 2, conn, EVENT_QUORUM), 24) != 0;
 }
 
-/* Checks every way in which a client of node 2 can find out. */
+/* Asserts that node 2 has quorum, or lacks it, in every interface through which a client can ask. */
 static void expect_quorate(bool expected)
 {
     const uint32_t own[2] = {0};
@@ -74,7 +74,9 @@ static void expect_quorate(bool expected)
     assert_int_equal((stack_message_u32(info, 52) & VOTEQUORUM_INFO_IS_QUORATE) != 0, expected);
 }
 
-/* Node 2 keeps receiving node 1's JOIN, but nothing else passes between them. */
+/*
+ * Keeps node 2 in the gather state: it keeps receiving node 1's JOIN, but nothing else passes between them.
+ */
 static void keep_gathering(uint64_t duration_ms)
 {
     static struct totem_message join = {
@@ -266,8 +268,9 @@ static bool was_ever_told_quorate(size_t first_message)
 }
 
 /*
- * Node 2 lacks the end of a synchronisation of four nodes when they split. Much later, node 1 hands it those
- * messages as they form their own ring. Node 2 has lost its quorum by then, or was alone before.
+ * Four nodes split before node 2 has received the last messages of their synchronisation. Much later, nodes 1
+ * and 2 form a ring, and node 1 passes those messages on. By then node 2 has no quorum: it has either lost
+ * it, or was alone before the synchronisation.
  */
 TEST(late_sync_messages_of_a_former_ring_do_not_grant_quorum)
 {
@@ -357,8 +360,9 @@ TEST(tie_breaker_does_not_make_one_of_three_nodes_quorate)
 }
 
 /*
- * The arbiter waits 30 s for the loser to give up quorum, and cannot see a ring with enough votes that forms
- * meanwhile. If such a ring breaks before it has synchronised, its time must count towards the 30 s.
+ * The arbiter waits 30 s for the loser to give up quorum. Meanwhile the loser may enter a ring with enough
+ * votes, unknown to the arbiter. If that ring breaks before it has synchronised, the time spent in it must
+ * count towards the 30 s.
  */
 TEST(stalled_sync_does_not_extend_the_quorum_of_the_losing_side)
 {
@@ -464,7 +468,7 @@ TEST(ring_that_fails_to_sync_does_not_reset_the_quorum_timeout)
     expect_quorate(false);
 }
 
-/* Nodes 1 and 2 of `count` form a ring, and then stand still before they have synchronised. */
+/* Lets nodes 1 and 2 of `count` nodes form a ring, and stalls them before they have synchronised. */
 static void stall_synchronisation(uint32_t count)
 {
     start(count, "token: 1000\n", "");

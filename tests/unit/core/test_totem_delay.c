@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Holding the token for a few microseconds (core/totem/token_delay.c): when, how long, and what is sent. */
+/*
+ * Tests holding the token for a few microseconds (core/totem/token_delay.c): when, how long, and what is
+ * sent.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +50,8 @@ TEST(token_is_held_briefly_so_that_a_client_can_send_again)
     delay_over();
     assert_int_equal(sent_count, 0);
     /*
-     * The node subtracts the two messages of its last visit from the token's fcc, which is 0, and adds one.
+     * The token's flow control count (fcc) arrives as 0. The node subtracts the two messages of its previous
+     * visit, and adds one for this visit.
      */
     receive_token(13, 2, 2, 0);
     delay_over();
@@ -217,7 +221,7 @@ TEST(delayed_token_is_not_used_after_the_token_timeout)
     }
 }
 
-/* The process slept while it had the token: the others may have formed their own ring. */
+/* The process was paused while it held the token, so the other nodes may have formed a ring without it. */
 TEST(token_held_across_a_process_pause_sends_no_messages)
 {
     be_two();

@@ -103,7 +103,7 @@ TEST(small_messages_share_a_frame)
     assert_true(delivered_right);
 }
 
-/* docs/spec/totem-wire.md section 13, example 10: a downlist of 1573 bytes goes in frames of 1400 and 173. */
+/* In example 10 of docs/spec/totem-wire.md section 13, a message of 1573 bytes is split into 1400 and 173. */
 TEST(large_message_is_fragmented_like_upstream)
 {
     struct totem_frame frame;

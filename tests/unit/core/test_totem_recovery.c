@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Recoveries after many messages have piled up behind one that is missing. */
+/* Tests the ring's recovery after many messages have piled up behind a missing message. */
 #include <string.h>
 
 #include "tests/unit/core/support/totem_driver.h"
@@ -20,7 +20,10 @@ static void receive_message_from_2(void)
     receive_bytes(bytes, totem_encoded_size(&message));
 }
 
-/* Node 1 lacks the first message of ring 1.9, node 2 has all. Ends with the first token of ring 1.13. */
+/*
+ * Starts a recovery in which node 1 lacks the first message of ring 1.9, and node 2 has all messages. Returns
+ * at the first token of ring 1.13.
+ */
 static void begin_recovery(void)
 {
     be_the_captured_node();

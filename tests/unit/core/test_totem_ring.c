@@ -200,7 +200,7 @@ TEST(excluded_node_ignores_joins_until_it_has_synchronised)
 }
 
 /*
- * A commit token is sent only once all nodes that have not failed agree, so it shows that the wait is over.
+ * A commit token is sent only once all remaining nodes agree. So it shows that the node has stopped waiting.
  */
 TEST(node_already_declared_failed_is_not_waited_for_again)
 {
@@ -426,7 +426,7 @@ TEST(damaged_ring_number_is_reported_and_replaced)
     assert_int_equal(persisted_seq(0), (UINT64_C(1) << 63) + 4);
 }
 
-/* A stray or forged message in a node's name must not make this node ignore the real one. */
+/* A stray or forged message with a peer's ID must not make this node ignore the real peer. */
 TEST(bogus_merge_message_does_not_block_a_later_join)
 {
     uint8_t bytes[TOTEM_MERGE_SIZE];

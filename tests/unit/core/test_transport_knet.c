@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* libknet between nodes on the loopback network: which nodes hear each other, links, keys and their
- * change. */
+/*
+ * Tests libknet between nodes on the loopback network: which nodes hear each other, links, keys and their
+ * change.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -409,7 +411,10 @@ static uint64_t statistic(const struct cmap_store *statistics, const char *name,
     return number;
 }
 
-/* libknet counts after sending: a datagram may be heard before it is counted. */
+/*
+ * Returns whether node 1 has counted 100 packets. The test must wait for that, because libknet counts a
+ * datagram only after sending it.
+ */
 static bool has_counted_100(void *context)
 {
     struct cmap_store *statistics = context;
@@ -426,7 +431,7 @@ TEST(link_statistics_count_the_packets_sent)
     encrypt(1, "nss", "aes256", "sha256");
     encrypt(2, "nss", "aes256", "sha256");
     lab_start_all(2);
-    /* Data uses the first link as soon as that is up. */
+    /* Wait for both links, so that the data uses link 0, whose counters are checked. */
     assert_true(lab_wait(has_both_links, NULL));
     assert_true(lab_wait_connected(1, 2));
     for (uint32_t i = 1; i <= 100; i++)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* udpu between nodes on the loopback network: which nodes hear each other. */
+/* Tests udpu between nodes on the loopback network: which nodes hear each other. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
@@ -61,7 +61,7 @@ TEST(largest_udp_datagram_is_delivered_and_a_larger_one_dropped)
     lab_send(1, 0, 2, 1500);
     assert_true(lab_wait_heard(2, 1, 1));
     assert_true(lab_wait_heard(2, 1, 2));
-    /* UDP cannot carry more; this failure does not affect what follows. */
+    /* A datagram that is too large for UDP is dropped, and later datagrams still arrive. */
     lab_send(1, 0, 3, 65536);
     lab_send(1, 0, 4, 100);
     assert_true(lab_wait_heard(2, 1, 4));

@@ -182,7 +182,7 @@ static void wait_for_all(struct votequorum_config *config)
     config->wait_for_all = true;
 }
 
-/* The rows of docs/spec/votequorum.md section 9.1 about two_node. */
+/* Covers the two_node rows of the table in docs/spec/votequorum.md section 9.1. */
 TEST(two_node_waits_for_both_nodes_at_start_and_then_survives_alone)
 {
     vq_cluster_init(&cluster, 2);
@@ -424,7 +424,8 @@ TEST(even_split_is_won_by_the_partition_with_the_tie_breaker_node)
 }
 
 /*
- * Upstream's node 1 becomes quorate beside node 2 here (auto_tie_breaker_node "2 1", runtime.force_gather).
+ * With upstream's daemon, both nodes become quorate here. To reproduce that, set auto_tie_breaker_node to "2
+ * 1", and force a new ring with runtime.force_gather.
  */
 TEST(partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again)
 {
@@ -505,7 +506,7 @@ TEST(joining_node_adopts_the_expected_votes_of_a_quorate_partition)
     assert_string_equal(shown(4), "4 4 1 3 0");
     vq_cluster_form(&cluster, 15);
     assert_string_equal(shown(4), "5 5 4 3 0x2");
-    /* Overrides the 4 that node 4 has announced. */
+    /* The partition's 5 expected votes override the 4 that node 4 has announced. */
     assert_int_equal(vq_cluster_info(&cluster, 1, 4)->expected_votes, 5);
 }
 

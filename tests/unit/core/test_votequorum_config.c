@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The quorum section of the configuration: derived values and conflicting options, at startup and after a
- * reload. The error messages are those that `corosync -f` prints for the same configurations.
+ * Tests the quorum section of the configuration: derived values and conflicting options, at startup and after
+ * a reload. The error messages are those that `corosync -f` prints for the same configurations.
  */
 #include <string.h>
 
@@ -310,7 +310,7 @@ TEST(reload_toggles_two_node_together_with_wait_for_all)
     assert_false(settings.options.two_node || settings.options.wait_for_all);
 }
 
-/* With two_node and without the device, a partition would cause split brain. */
+/* If two_node stayed on and the device were disabled, a partition would cause split brain. */
 TEST(adding_a_device_by_reload_disables_two_node)
 {
     config.two_node = true;

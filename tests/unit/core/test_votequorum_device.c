@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * votequorum and its quorum device: registration, polls and timeouts, the synchronisation that waits for a
- * vote, and when a vote counts (docs/spec/votequorum.md 5.3, 6.2, 9.2; docs/spec/observed.md). Flags and
- * numbers are those of the upstream daemon.
+ * Tests votequorum and its quorum device: registration, polls and timeouts, the synchronisation that waits
+ * for a vote, and when a vote counts (docs/spec/votequorum.md 5.3, 6.2, 9.2; docs/spec/observed.md). Flags
+ * and numbers are those of the upstream daemon.
  */
 #include <stdio.h>
 #include <string.h>
@@ -396,7 +396,7 @@ TEST(stale_broadcast_does_not_leave_peers_with_a_withdrawn_vote)
     assert_int_equal(vq_cluster_info(&cluster, 2, 2)->flags, 0xc0);
 }
 
-/* With upstream, "a confirmed NACK is not a withdrawn vote" (docs/spec/observed.md). With our core, it is. */
+/* With upstream's core, a withdrawn vote still counts while the token is lost (docs/spec/observed.md). */
 TEST(vote_withdrawal_takes_effect_even_without_the_token)
 {
     bring_up(4, with_device);
@@ -500,7 +500,10 @@ TEST(reload_can_add_and_remove_the_device)
     assert_int_equal(vq_cluster_info(&cluster, 1, 0)->device_votes, 0);
 }
 
-/* Three nodes lower the device's votes from 2, while messages with the old number are still on their way. */
+/*
+ * Lowers the device's votes from 2 to `votes` on three nodes, while messages with the old number are still in
+ * transit from the nodes in the mask `senders`.
+ */
 static void lower_votes_behind_old_messages(uint32_t senders, uint32_t votes)
 {
     bring_up(3, with_strong_device);
@@ -548,7 +551,7 @@ static void all_wait_with_device(struct votequorum_config *config)
     config->wait_for_all = true;
 }
 
-/* The wait for the device keeps the synchronisation open. */
+/* The test uses a device because the wait for its poll keeps the synchronisation open until it is aborted. */
 TEST(quorum_lost_in_an_aborted_sync_restarts_wait_for_all)
 {
     bring_up(4, all_wait_with_device);

@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whole clusters of two to five nodes under every valid combination of options: booted in every part, split
- * in every way, split again, healed; and with a quorum device that votes for any of the nodes. Nothing here
- * computes a quorum. The expected results, for a part of k of the n nodes:
+ * Tests whole clusters of two to five nodes with every valid combination of options. Every subset of the
+ * nodes boots. The cluster is split in every way, split again, and healed. It is also tested with a quorum
+ * device that votes for any of the nodes.
  *
- *  M1  Boot. Nodes that wait for all are quorate when all are present, not before. Two nodes with two_node
- *      are, even alone. Otherwise it takes more than half of the nodes; or exactly half with a list of
- *      tie-breakers, if no absent node is listed before one of this side.
- *  M2  Split of a whole cluster. Both sides stay quorate with two_node; else a side does if it has more than
- *      half of the nodes, or exactly half and the winner of the tie. Waiting for all does not matter.
- *  M3  The window of last_man_standing changes nothing, except that half a cluster that depends on
- *      its tie-breaker needs the quorum of the whole one if allow_downscale keeps that. Half a cluster
- *      is counted again only if the lowest node is in it, whichever node breaks ties.
- *  M4  Second split, of the side Q that is quorate. If the window has counted it again, as M2 with Q for the
- *      cluster. Otherwise, or if allow_downscale keeps the old quorum, it still takes more than half of the
- *      whole cluster, or half of it (rounded down) with the winner of the tie, if fewer nodes than the quorum
- *      have left since the votes were sufficient.
- *  M5  Heal. All are quorate.
- *  M6  Device with V votes: a node is quorate if its side's votes, with V if its own device votes, are more
- *      than half of n + V; or if master wins and a device votes for any node of the side.
+ * Nothing here computes a quorum. These rules give the expected results in a cluster of n nodes:
+ *  - M1, boot: With wait_for_all, nodes are quorate only when all are present. Otherwise, with two_node, even
+ *    a lone node is quorate. Otherwise a side needs more than half of the nodes. With a list of tie-breakers,
+ *    exactly half is enough if no absent node is listed before any node of the side.
+ *  - M2, split of a whole cluster: With two_node, both sides stay quorate. Otherwise a side needs more than
+ *    half of the nodes, or exactly half and the tie-breaker node. wait_for_all does not matter.
+ *  - M3, window of last_man_standing: The window changes nothing, with one exception. If allow_downscale
+ *    keeps the old quorum, a half that depends on the tie-breaker loses quorum when its votes are recounted.
+ *    A half is recounted only if it has the lowest node, whichever node breaks ties.
+ *  - M4, second split, of the quorate side Q: If the window has recounted Q, M2 applies with Q as the
+ *    cluster. Otherwise, or if allow_downscale keeps the old quorum, a side needs more than half of the whole
+ *    cluster, or must win a tie. survives_second() has the conditions for a tie.
+ *  - M5, heal: All nodes are quorate.
+ *  - M6, device with V votes: A node is quorate if its side's votes, plus V if its own device votes, are more
+ *    than half of n + V. With master_wins, a vote for any node of the side is also enough.
  */
 #include <stdio.h>
 #include <string.h>
@@ -292,7 +292,7 @@ TEST(no_series_of_partitions_lets_both_sides_win_the_tie)
     for (size_t t = 0; t < 4; t++)
         for (uint32_t variant = 0; variant < count * count * count * 5; variant++) {
             struct combination c = {.n = 4, .tie_breaker = tie_breakers[t]};
-            uint32_t restarted = variant / (count * count * count); /* 0: none */
+            uint32_t restarted = variant / (count * count * count); /* 0 if no node restarts */
 
             make(&c);
             vq_cluster_start_all(&cluster, everybody(&c));
@@ -307,7 +307,7 @@ TEST(no_series_of_partitions_lets_both_sides_win_the_tie)
         }
 }
 
-/* The other site is down, and the second node of this one is restarted. */
+/* Nodes 3 and 4 are unreachable, and node 2 is restarted. */
 TEST(half_regains_quorum_by_tie_breaker_after_one_of_its_nodes_restarts)
 {
     const struct combination c = {.n = 4, .tie_breaker = "lowest"};

@@ -96,7 +96,7 @@ static bool is_here(const struct rule_case *c, uint32_t node)
     return (c->here >> node & 1) != 0;
 }
 
-/* Peers expect one vote per node. */
+/* Returns a node's expected votes. Peers always expect one vote per node. */
 static uint32_t expected_by(const struct rule_case *c, uint32_t node)
 {
     return node == c->own ? c->own_expected : c->node_count;
@@ -527,7 +527,7 @@ TEST(vote_sums_do_not_overflow)
     assert_int_equal(verdict.own_expected, UINT32_MAX);
     assert_int_equal(verdict.total_votes, UINT32_MAX);
     assert_int_equal(verdict.reason, VOTEQUORUM_BY_VOTES);
-    /* 1001 votes: the upstream daemon shows a quorum of 245. */
+    /* For these 1001 expected votes, upstream's daemon shows a wrong quorum of 245. */
     voters[0] = (struct votequorum_voter){1, 1000, 1001, 0};
     view.voter_count = 1;
     view.device_votes = 0;

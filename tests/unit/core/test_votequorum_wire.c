@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * votequorum's messages: as sent by upstream nodes (captured from corosync 3.1.7 on a udpu ring without
- * encryption, with the garbage it leaves in its padding), in both byte orders, truncated at every length, and
- * with every field damaged.
+ * Tests votequorum's messages in both byte orders, truncated at every length, and with each field damaged.
+ * Some were captured from corosync 3.1.7 on an unencrypted udpu ring, and have garbage in their padding.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -68,7 +67,7 @@ static struct votequorum_message decode(const char *hex)
     return message;
 }
 
-/* Encoding a captured message again gives the same message with its padding cleared. */
+/* Asserts that `message` encodes to the captured bytes, except that the padding is zero. */
 static void check_encoded(const char *hex, const struct votequorum_message *message, size_t end_of_content)
 {
     uint8_t wanted[BYTES_MAX];

@@ -32,13 +32,14 @@ struct agent_driver {
     enum wire_heuristics list_heuristics; /* from the latest membership list */
     struct wire_weight list_weight;       /* from the latest membership list */
     enum wire_claim claim;                /* from the latest INIT */
-    struct wire_numbers off;              /* the nodes that the arbiter was last told are off */
-    uint32_t off_seq;                     /* the number of the message that carried `off` */
-    struct wire_device_state state;       /* the state that was last sent to the arbiter */
-    struct wire_numbers ended;            /* the ended leases that were last sent to the arbiter */
-    bool hold_casts;                      /* casts are not completed automatically */
-    bool ours;                            /* the arbiter is Quorate's, and confirms the lease */
-    uint64_t group;                       /* the group that the arbiter names in INIT_REPLY */
+    /* The latest list of nodes that the agent has reported to the arbiter as off. */
+    struct wire_numbers off;
+    uint32_t off_seq;               /* the number of the message that carried `off` */
+    struct wire_device_state state; /* the state that was last sent to the arbiter */
+    struct wire_numbers ended;      /* the ended leases that were last sent to the arbiter */
+    bool hold_casts;                /* casts are not completed automatically */
+    bool ours;                      /* the arbiter is Quorate's, and confirms the lease */
+    uint64_t group;                 /* the group that the arbiter names in INIT_REPLY */
     bool has_certificate;
     bool stopped;
     bool is_storing; /* `storing` is being written, until agent_driver_stored() */
@@ -77,7 +78,10 @@ const char *agent_driver_message(struct agent_driver *driver);
 const char *agent_driver_preinit_reply(struct agent_driver *driver, enum wire_tls_supported tls);
 const char *agent_driver_init_reply(struct agent_driver *driver, enum wire_error error);
 const char *agent_driver_vote(struct agent_driver *driver, enum wire_vote vote, uint64_t ring_seq);
-/* Sends a vote with `extended`: for an ACK the lease that is offered, for a NACK the one being waited for. */
+/*
+ * Sends a vote with an extended lease. In an ACK, `extended` is the lease that is offered. In a NACK, it is
+ * the lease that the node has to wait for.
+ */
 const char *agent_driver_vote_extended(struct agent_driver *driver, enum wire_vote vote, uint64_t ring_seq,
                                        struct wire_extended extended);
 const char *agent_driver_echo_reply(struct agent_driver *driver, uint32_t seq);

@@ -21,7 +21,7 @@ static const char *propose(uint64_t id)
     return agent_driver_message(&d);
 }
 
-/* Node 1 is alone in ring 12, with an extended lease of 300 s. */
+/* Starts each test with node 1 alone in ring 12, holding an extended lease of 300 s. */
 static int set_up(void **state)
 {
     (void)state;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The device with a misbehaving arbiter, or events at awkward moments. Most cases were found by
+ * Tests the device with a misbehaving arbiter, or events at awkward moments. Most cases were found by
  * tests/fuzz/fuzz_agent.c. The heartbeat interval is 2000 ms, the lease 2500 ms, and the echo interval 500
  * ms.
  */
@@ -64,8 +64,10 @@ TEST(reason_text_from_the_arbiter_is_escaped_and_truncated)
     agent_driver_fini(&d);
 }
 
-/* Without a ring the device does not reconnect; the next arbiter to be tried must be one that is still
- * configured. */
+/*
+ * Without a ring, the device does not reconnect at once. When it does, it must try a host that is still
+ * configured.
+ */
 TEST(host_index_is_reset_when_the_host_is_removed_from_the_config)
 {
     struct agent_status status;

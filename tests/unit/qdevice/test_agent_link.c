@@ -219,7 +219,7 @@ TEST(preinit_offers_to_wait_only_if_the_node_does_not_need_the_vote)
         decided_by_group(cases[i].group, cases[i].members, cases[i].verdict);
         agent_driver_event(&d, AGENT_EV_DISCONNECTED);
         assert_int_equal(strstr(next_attempt(), "can wait") != NULL, cases[i].can_wait);
-        /* After a timeout, it no longer offers to wait. */
+        /* After a timeout, the device no longer offers to wait. */
         assert_string_equal(next_attempt(), "SEND PREINIT");
         agent_driver_fini(&d);
     }
@@ -424,7 +424,7 @@ TEST(slow_dns_gets_more_time_once_the_vote_is_lost)
     agent_driver_fini(&d);
 }
 
-/* The port is part of an address. */
+/* The cached address includes the port. */
 TEST(changing_the_port_discards_the_cached_address)
 {
     granted_at(OURS, 1);

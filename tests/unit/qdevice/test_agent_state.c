@@ -12,7 +12,7 @@
 
 static struct agent_driver d;
 
-/* Node 1 is alone in ring 12, with an extended lease. */
+/* Starts each test with node 1 alone in ring 12, holding an extended lease. */
 static int set_up(void **state)
 {
     (void)state;

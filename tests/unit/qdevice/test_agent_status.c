@@ -17,7 +17,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* Node 1 of two is alone in ring 12, connected, and without a verdict. */
+/* Starts each test with node 1 of two alone in ring 12. It is connected, but has no verdict yet. */
 static int set_up(void **state)
 {
     (void)state;

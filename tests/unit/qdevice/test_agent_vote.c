@@ -350,7 +350,7 @@ TEST(new_ring_while_disconnected_casts_no_at_lease_expiry)
 }
 
 /*
- * The lease has just expired when the vote arrives, so the session ends. The next one has new message
+ * The lease has just expired when the vote arrives, so the session ends. The next session has new message
  * numbers.
  */
 TEST(vote_from_a_closed_session_is_not_confirmed_in_the_next)
@@ -589,7 +589,10 @@ TEST(corosync_exit_disconnects_cleanly_from_the_arbiter)
     agent_driver_fini(&d);
 }
 
-/* A hung corosync cannot withdraw the vote, so the close is not clean. Its old ring must not be reported. */
+/*
+ * A hung corosync cannot withdraw the vote, so the device closes without a clean shutdown. It must not
+ * reconnect, because it would report an outdated ring.
+ */
 TEST(device_stays_disconnected_while_corosync_hangs)
 {
     struct agent_status status;

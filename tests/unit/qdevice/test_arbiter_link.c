@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The device's connection to the arbiter, when it changes state between the actions of one step. */
+/* Tests the device's connection to the arbiter, when it changes state between the actions of one step. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
@@ -85,7 +85,7 @@ TEST(starting_tls_on_a_failed_connection_is_a_no_op)
     assert_string_equal(arbiter_link_peer(&arbiter_link), "");
 }
 
-/* A lookup process would have to wait for its turn on a busy machine. */
+/* A lookup process would add a delay, because on a busy machine it has to wait for the CPU. */
 TEST(numeric_address_is_resolved_without_a_lookup_process)
 {
     static const char *const addresses[] = {"192.0.2.1", "2001:db8::1"};

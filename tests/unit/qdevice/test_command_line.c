@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Command lines of heuristics: quoting as in a shell, nothing expanded, nothing lost.
- */
+/* Tests the parser of heuristics commands. It handles quotes as a shell does, but expands nothing. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* An administrator, who may be mistaken, tells node 1 that other nodes are off. */
+/* Tests confirm-off, by which an administrator tells node 1, perhaps wrongly, that other nodes are off. */
 #include <string.h>
 
 #include "tests/unit/qdevice/agent_driver.h"
@@ -34,7 +34,7 @@ static void start(uint32_t node_count, const char *members, uint32_t promised_to
     agent_driver_resolved(&d, 0);
 }
 
-/* Node 1 of two is alone, and only its promise to node 2 keeps it from casting the arbiter's vote. */
+/* Starts node 1 of two alone. Only its promise to node 2 keeps it from casting the arbiter's vote. */
 static void start_with_promise(void)
 {
     start(2, "1", 2);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Every key of the device's configuration: default, valid values, and the sentence that refuses the others.
- * (docs/spec/qdevice-daemon.md section 5.)
+ * Tests every key of the device's configuration: its default, its valid values, and the error message for
+ * invalid values (docs/spec/qdevice-daemon.md section 5).
  */
 #include <stdio.h>
 #include <string.h>
@@ -114,7 +114,9 @@ TEST(error_names_each_missing_required_key)
     }
 }
 
-/* A running device also gets this message when its section is removed, so it must not call a value wrong. */
+/*
+ * A running device also logs this message if its section is removed, so the message must not blame a value.
+ */
 TEST(missing_device_section_has_its_own_error_message)
 {
     remove_key("quorum.device.model");

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The heuristics worker, driven through a real loop: what commands may do, and what is left after them. */
+/*
+ * Tests the heuristics worker with a real event loop: commands that misbehave, and the cleanup after a run.
+ */
 #include <dirent.h>
 #include <signal.h>
 #include <stdio.h>
@@ -359,7 +361,7 @@ TEST(command_with_endless_output_still_times_out)
     assert_int_equal(run(f, 500), WIRE_HEURISTICS_FAIL);
 }
 
-/* Until the log is opened, warnings go to stderr. */
+/* The test captures stderr, where warnings go until the log is opened. */
 TEST(last_output_line_of_a_failed_command_is_logged)
 {
     struct fixture *f = *state;
@@ -442,7 +444,7 @@ TEST(killed_worker_is_replaced)
     assert_int_equal(f->sequence, 8);
     assert_int_equal(f->result, WIRE_HEURISTICS_FAIL);
     assert_int_not_equal(worker(f), former);
-    /* Processes of the dead worker are killed, and the new one knows the commands. */
+    /* The dead worker's processes are killed, and the new worker has the same commands. */
     assert_true(wait_for(f, none_left, DEADLINE_MS));
     assert_int_equal(run(f, 300), WIRE_HEURISTICS_FAIL);
     f->config.exec_count = 0;

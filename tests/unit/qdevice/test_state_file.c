@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The device's state file, and the background writer behind it. */
+/* Tests the device's state file, and the background writer behind it. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

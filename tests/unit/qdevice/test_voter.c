@@ -95,7 +95,7 @@ TEST(failed_poll_is_reported_as_not_accepted)
     assert_int_equal(report.sequence, 0);
     assert_int_equal(report.accepted, AGENT_CAST_NOTHING);
     assert_int_equal(report.cast, AGENT_CAST_YES);
-    assert_int_not_equal(report.result, 1); /* CS_OK */
+    assert_int_not_equal(report.result, 1); /* 1 is CS_OK */
 }
 
 TEST(yes_vote_turns_into_no_at_its_deadline)
@@ -244,7 +244,8 @@ TEST_WITH(voter_closes_inherited_descriptors_even_without_close_range, NULL, tea
     if (!disable_close_range())
         skip();
     assert_int_equal(pipe(ends), 0);
-    high = fcntl(ends[1], F_DUPFD, 100); /* one below the voter's socket, one above */
+    /* Leave one descriptor with a lower number than the voter's socket, and one with a higher number. */
+    high = fcntl(ends[1], F_DUPFD, 100);
     assert_int_equal(setup(NULL), 0);
     close(ends[1]);
     close(high);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The device and its real voter processes, with no core or a hung one. */
+/* Tests how the device supervises real voter processes, while the core is absent or hangs. */
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -212,7 +212,10 @@ static bool orphan_has_ended(void)
     return waitpid(orphan, NULL, WNOHANG) != 0;
 }
 
-/* The core hangs, then the agent and the core are killed. A successor that survived would keep casting NO. */
+/*
+ * The core hangs, and then the agent and the core are killed. If the replacement voter survived, it would
+ * keep casting NO.
+ */
 TEST_WITH(orphaned_replacement_voter_exits, setup_beside_hung_core, teardown)
 {
     if (hung_core < 0)

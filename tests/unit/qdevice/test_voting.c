@@ -155,7 +155,7 @@ TEST(poll_answered_with_try_again_is_retried_before_confirming)
     assert_true(carried_out());
 }
 
-/* The ring has changed: votequorum uses the old vote until it has one for the new ring. */
+/* After a ring change, votequorum keeps using the old vote until it gets a vote for the new ring. */
 TEST(vote_rejected_for_an_old_ring_is_not_confirmed)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);

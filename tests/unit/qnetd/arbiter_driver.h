@@ -14,7 +14,8 @@
 #define DRIVER_OUTPUT_SIZE 16384
 
 struct driver {
-    uint32_t origin; /* the origin that driver_connect() reports */
+    /* The ID of the source address that driver_connect() reports for a new connection. */
+    uint32_t origin;
     struct arbiter_settings settings;
     struct arbiter *arbiter;
     struct actions actions;
@@ -26,7 +27,10 @@ struct driver {
     struct wire_agreement proposed[DRIVER_SLOTS]; /* the latest proposal to each slot */
     const struct wire_device_state *state;        /* sent in INIT, unless NULL */
     enum arbiter_persist_result persist_result;
-    /* Unless this is 0, INIT is that of Quorate's device, with this instance ID and a lease of 2.5 s. */
+    /*
+     * If this is not 0, the driver sends INIT as Quorate's device does, with this instance ID and a lease of
+     * 2.5 s.
+     */
     uint64_t instance;
     struct wire_tie_breaker tie_breaker; /* sent in INIT; lowest by default */
     uint32_t heartbeat_ms;               /* sent in INIT; 8000 by default */

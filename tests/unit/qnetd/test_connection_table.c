@@ -4,7 +4,7 @@
 #include "qnetd/server/connection.h"
 #include "tests/unit/support/unit.h"
 
-/* Shared by the tests, which leave it empty. */
+/* All tests share this table, and must leave it empty. */
 static struct connection_table table;
 
 static uint64_t add(void)

@@ -116,7 +116,7 @@ TEST(two_node_lms_never_acks_both_sides_of_a_split)
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-/* Covers defect U21 of docs/spec/defects.md. */
+/* Defect U21: a killed device's vote keeps counting until votequorum times it out. */
 TEST(vote_of_a_killed_device_is_not_reassigned_before_it_expires)
 {
     whole_cluster(FF, 2, U);

@@ -56,7 +56,10 @@ TEST(confirmation_with_a_wrong_sequence_number_is_ignored)
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
 }
 
-/* The client confirms and ignores a vote for a ring it has left: such a confirmation proves nothing. */
+/*
+ * A client confirms a vote for a ring that it has left, but does not apply it. So that confirmation proves
+ * nothing.
+ */
 TEST(confirmation_for_a_previous_ring_is_ignored)
 {
     two_nodes(FF);
@@ -337,7 +340,7 @@ TEST(wait_on_conflicting_memberships_times_out)
         driver_echo(&d, 1);
         driver_echo(&d, 2);
     }
-    /* Node 2's ring is newer: what node 1 says is out of date, and must not count node 2. */
+    /* Node 2's ring is newer, so node 1's report is out of date, and node 2 does not count as its member. */
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO NACK 1.8");
 }
 

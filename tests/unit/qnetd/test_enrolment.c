@@ -74,7 +74,7 @@ TEST(crashed_enrolment_helper_is_restarted_only_after_a_delay)
     do {
         err = pass_on();
         nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
-    } while (enrolment.channel >= 0); /* until it is seen to have died */
+    } while (enrolment.channel >= 0); /* until the helper's death is noticed */
     assert_int_equal(err, Q_ERR_AGAIN);
     enrolment.started_ms = 1;
     (void)pass_on();

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tests that etcd transactions have every condition of owner.h, and that an unclear answer counts as none. */
+/*
+ * Tests that etcd transactions have all the conditions that owner.h demands, and that a malformed response
+ * counts as no answer.
+ */
 #include <stdlib.h>
 #include <string.h>
 

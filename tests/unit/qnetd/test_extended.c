@@ -79,14 +79,14 @@ static bool serve_disk(void)
     return true;
 }
 
-/* The nodes and the disk answer until nothing is left to answer. */
+/* Lets the nodes and the disk answer the arbiter until no request is left. */
 static void settle(void)
 {
     while (serve_disk() || serve_node(1) || serve_node(2) || serve_node(3) || serve_node(4))
         continue;
 }
 
-/* Time passes, and the connected nodes send their echoes. */
+/* Advances the time by `ms`, while the connected nodes send their echoes. */
 static void pass(uint64_t ms)
 {
     while (ms > 0) {
@@ -197,7 +197,7 @@ static void together(void)
     assert_int_equal(d.vote[2], ACK);
 }
 
-/* Node 1 is shut down. Returns the extended lease that node 2 gets. */
+/* Shuts node 1 down. Returns the length of the extended lease that node 2 then gets, in seconds. */
 static uint32_t leave_2_alone(void)
 {
     leave(1, ARBITER_GONE_CLOSE_NOTIFY);
@@ -260,7 +260,7 @@ TEST(switching_to_the_upstream_device_ends_the_lease_agreement)
     join(1, "1,2");
     assert_int_equal(d.vote[1], NO_VOTE); /* its longer lease is not on the disk yet */
     assert_non_null(strstr(d.saving, " 0 19000 1,2\n"));
-    expect_vote_after(1, 1000); /* but a disk that hangs stops no vote */
+    expect_vote_after(1, 1000); /* a hung disk only delays the vote */
     disk_state = DISK_WORKS;
     assert_int_equal(leave_2_alone(), 0);
 }
@@ -688,7 +688,7 @@ TEST(no_extended_lease_is_offered_if_the_absent_node_never_agreed)
     assert_int_equal(d.extended[1].seconds, 0);
 }
 
-/* Nodes 3 and 4 of four get extended leases, and then vanish. */
+/* Gives nodes 3 and 4 of a four-node cluster extended leases, and then drops their connections. */
 static void lose_second_site(void)
 {
     config = "1,2,3,4";

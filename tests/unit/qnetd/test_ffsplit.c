@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The verdicts of ffsplit for every way in which two to six nodes can be split, compared with the rules as
- * written in the specification, and with its tables. (docs/spec/arbitration.md sections 4.4, 7.1, 7.2, 8.)
+ * Tests the verdicts of ffsplit for every way in which two to six nodes can be split, compared with the rules
+ * as written in the specification, and with its tables. (docs/spec/arbitration.md sections 4.4, 7.1, 7.2,
+ * 8.).
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The grant record: what was written is read back, and nothing damaged is ever accepted.
- */
+/* Tests that a grant record decodes to what was encoded, and that a damaged record is rejected. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -344,7 +342,10 @@ TEST(file_name_escapes_only_unsafe_characters)
     assert_string_equal(name, "_2e_2e_2fa_20b.grants");
 }
 
-/* Long names are hashed. Names that differ only at the end must stay distinct on both sides of that limit. */
+/*
+ * Names above a length limit are hashed. Names that differ only in their last byte must get distinct file
+ * names, both below and above that limit.
+ */
 TEST(distinct_long_cluster_names_get_distinct_file_names)
 {
     static uint8_t bytes[4096];

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Two clusters of one name, told apart by the identities in their certificates: the text of an identity, and
- * which nodes the arbiter serves while others are connected, have left, or have left a vote behind.
- * (docs/design/safety.md.)
+ * Tests how the arbiter tells two clusters of the same name apart, by the identities in their certificates
+ * (docs/design/safety.md). It covers an identity's text form, and which nodes are served while the other
+ * cluster is connected, has left, or still holds a vote.
  */
 #include <stdio.h>
 #include <stdlib.h>

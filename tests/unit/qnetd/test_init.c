@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * INIT: every combination of missing and wrong parts, what must match the rest of the cluster, and how
- * clusters come and go. (docs/spec/qnet-protocol.md section 7.)
+ * Tests INIT (docs/spec/qnet-protocol.md section 7): every combination of missing and wrong fields, the
+ * settings that all nodes must share, and when clusters are created and removed.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -288,7 +288,10 @@ TEST(node_beyond_the_cluster_size_limit_is_disconnected)
     m->u.init.node_id = 4;
     driver_connect(&d, 4);
     driver_preinit(&d, 4, "C");
-    /* Error 10 would make an upstream device exit. */
+    /*
+     * The arbiter closes the connection instead of sending error 10, which would make an upstream device
+     * exit.
+     */
     assert_string_equal(driver_message(&d, 4, m), "4<CLOSE");
     m->u.init.node_id = 2;
     assert_int_equal(init_code(5, true), 17);

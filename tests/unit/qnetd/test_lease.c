@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How long a vote can outlive its holder: the upstream device's bounds (docs/design/safety.md), our device's,
- * and what a hostile one may claim.
+ * Tests how long a grant lasts after its holder has gone (docs/design/safety.md), for upstream's device, for
+ * our device, and for a hostile device that asks for a huge lease.
  */
 #include "common/base/array.h"
 #include "qnetd/logic/lease.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The verdicts of lms and 2nodelms for every way in which one to six nodes can be split, compared with our
- * own rules and the specification's tables; and the upstream arbiter's mistakes. (docs/spec/arbitration.md
- * sections 5, 6, 7.3, 7.4; docs/spec/defects.md.)
+ * Tests the verdicts of lms and 2nodelms for every split of one to six nodes. They are compared with our own
+ * rules, and with the tables in docs/spec/arbitration.md sections 5, 6, 7.3 and 7.4. Also tests that
+ * upstream's defects (docs/spec/defects.md) are absent.
  */
 #include <stdio.h>
 #include <string.h>
@@ -195,7 +195,9 @@ struct line {
     uint32_t winner; /* the mask of the expected winners */
 };
 
-/* Keep-active-partition is always on for lms, as view_build makes it. */
+/*
+ * Checks the winner of each line. keep_active_partition is on, because view_build() always sets it for lms.
+ */
 static void check_lines(enum wire_algorithm algorithm, const struct line *lines, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -283,11 +285,10 @@ TEST(whole_partition_of_the_tie_breaker_node_gets_the_vote)
 TEST(tie_breaker_considers_only_the_tied_partitions)
 {
     static const struct line lines[] = {
-        {"P|P|FFF", WIRE_TIE_BREAKER_LOWEST, 0, 1}, /* scores 2,2,0: size of the third does not matter */
-        {"P|P|FFF", WIRE_TIE_BREAKER_HIGHEST, 0, 2},
+        /* The scores are 2, 2 and 0, so the size of the third group does not matter. */
+        {"P|P|FFF", WIRE_TIE_BREAKER_LOWEST, 0, 1},   {"P|P|FFF", WIRE_TIE_BREAKER_HIGHEST, 0, 2},
         {"U|UU|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6}, /* node 1's group is not in the tie */
-        {"U|UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 24},
-        {"U|UU|UU", WIRE_TIE_BREAKER_NODE_ID, 1, 6},
+        {"U|UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 24}, {"U|UU|UU", WIRE_TIE_BREAKER_NODE_ID, 1, 6},
         {"U|UU|UU", WIRE_TIE_BREAKER_NODE_ID, 5, 24},
     };
 

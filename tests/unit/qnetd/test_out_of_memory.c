@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Which failed allocations abort the arbiter, and which cost only a connection or an answer. The program is
- * linked with malloc(), calloc() and realloc() wrapped.
+ * Tests which failed allocations abort the arbiter, and which cost only a connection or an answer. The
+ * program is linked with malloc(), calloc() and realloc() wrapped.
  */
 #include <signal.h>
 #include <stdio.h>

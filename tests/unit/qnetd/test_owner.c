@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How one of several arbiters acquires a cluster, keeps its record, and loses it (qnetd/logic/owner.h), and
- * how the arbiter's logic handles a cluster that it takes over while running.
+ * Tests how one of several arbiters acquires a cluster, keeps its record, and loses it (qnetd/logic/owner.h),
+ * and how the arbiter's logic handles a cluster that it takes over while running.
  */
 #include <stdio.h>
 #include <string.h>
@@ -224,8 +224,8 @@ TEST(dead_arbiter_is_evicted_and_its_cluster_taken_over)
     step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     written(OWNER_REFUSED, 5, OTHER, "x");
     /*
-     * However fast the keep-alives follow each other, only one per OWNER_KEEPALIVE_MS counts towards an
-     * eviction.
+     * However fast the keep-alives follow each other, only one keep-alive per OWNER_KEEPALIVE_MS counts
+     * towards an eviction.
      */
     for (uint64_t revision = 12; now_ms <= 1000 + 6 * OWNER_KEEPALIVE_MS; now_ms += OWNER_PACE_MS)
         assert_string_equal(keepalive_done(revision++, 9), "keep-alive@10");

@@ -513,7 +513,10 @@ TEST(silent_client_is_dropped_after_one_and_a_half_heartbeats)
     }
 }
 
-/* A whole message of a known type is a sign of life, whatever its contents; a discarded one is not. */
+/*
+ * Any complete message of a known type shows that the client is alive, even if it is invalid. A message that
+ * the framer has skipped does not.
+ */
 TEST(only_messages_of_known_types_reset_the_dead_peer_timer)
 {
     for (int kind = 0; kind < 5; kind++) {

@@ -137,7 +137,7 @@ TEST(directory_that_another_user_can_change_is_not_trusted)
     end_life();
 }
 
-/* corosync-keygen writes its key in the same way. */
+/* This also covers corosync-keygen, which writes its key with the same function. */
 TEST(file_replace_does_not_write_into_a_planted_temporary_file)
 {
     int directory = open(top, O_RDONLY | O_DIRECTORY);

@@ -8,7 +8,7 @@
 
 #include "common/wire/tables.h"
 
-/* Text under construction; `length` also counts what does not fit. */
+/* A line of text that is being built. `length` also counts the bytes that did not fit. */
 struct line {
     char *text;
     size_t size;
@@ -295,7 +295,10 @@ static const char *tls_name(enum wire_tls_supported tls)
     return "unknown";
 }
 
-/* Adds one field. The slots come from wire_tlv_order, so each case sees only those of its message type. */
+/*
+ * Adds one field. The slots come from wire_tlv_order, so each case sees only the slots of its own message
+ * type.
+ */
 static void add_field(struct line *line, const struct wire_message *message, uint32_t slot)
 {
     if (slot == WIRE_TLV_MSG_SEQ_NUMBER) {

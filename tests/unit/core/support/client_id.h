@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Client IDs for tests. Each also encodes the client's service, and whether it is a guest. */
+/*
+ * Client IDs for tests. Each ID also encodes the client's service, and whether the client is a guest (not
+ * root).
+ */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_CLIENT_ID_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_CLIENT_ID_H
 

@@ -63,7 +63,7 @@ struct cluster {
 struct cluster *cluster_new(void);
 void cluster_free(struct cluster *cluster);
 
-/* Starts a node, which has no ring yet. */
+/* Starts a node that is alone on the bus. Its CPG service has not been told of any ring yet. */
 void cluster_start(struct cluster *cluster, uint32_t node);
 
 /* Stops a node, and drops all its clients. */

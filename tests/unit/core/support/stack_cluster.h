@@ -74,7 +74,10 @@ void stack_cluster_step(struct stack_cluster *cluster, uint32_t id, struct stack
 uint64_t stack_cluster_connect(struct stack_cluster *cluster, uint32_t id, enum service_id service);
 uint64_t stack_cluster_connect_guest(struct stack_cluster *cluster, uint32_t id, enum service_id service);
 void stack_cluster_disconnect(struct stack_cluster *cluster, uint32_t id, uint64_t conn);
-/* Sends a request with this ID and body. Returns the answer if it comes in the same step, or else NULL. */
+/*
+ * Sends node `id` a request of the type `request`, with this body. Returns the answer if it comes in the same
+ * step, or else NULL.
+ */
 const struct stack_message *stack_cluster_request(struct stack_cluster *cluster, uint32_t id, uint64_t conn,
                                                   uint32_t request, const void *body, size_t body_size);
 /* Like stack_cluster_request(), but returns the answer's error code, or 0 if there was no answer. */

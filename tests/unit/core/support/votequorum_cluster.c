@@ -37,7 +37,7 @@ static void tell_ring(char text[VQ_TEXT_SIZE], const uint8_t *ring_id)
     tell(text, " %u.%u", ipc_get_u32(ring_id, 0), (unsigned)ipc_get_u64(ring_id, 8));
 }
 
-/* The offsets are those of docs/spec/corosync-ipc.md section 4. */
+/* Decodes an event for a client, with the offsets of docs/spec/corosync-ipc.md section 4. */
 static void read_event(struct vq_node *node, const struct outbox_item *item, const uint8_t *bytes)
 {
     uint32_t id = ipc_get_u32(bytes, 0);

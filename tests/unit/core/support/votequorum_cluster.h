@@ -72,7 +72,9 @@ struct vq_cluster {
     struct votequorum_config_node list[VQ_NODES_MAX];
     struct vq_node nodes[VQ_NODES_MAX + 1]; /* indexed by node ID; [0] is unused */
     enum totem_order order[VQ_NODES_MAX + 1];
-    /* A ring change does not drop the queued messages that were meant only for the old ring. */
+    /*
+     * If this is set, a ring change does not drop the queued messages that were meant only for the old ring.
+     */
     bool keeps_stale;
     uint64_t now_ms;
     uint64_t ring_seq;
@@ -103,7 +105,8 @@ void vq_cluster_lose_token(struct vq_cluster *cluster, uint32_t mask);
 /* Aborts the synchronisation of these nodes. */
 void vq_cluster_abort(struct vq_cluster *cluster, uint32_t mask);
 /*
- * Delivers all queued messages, and completes each synchronisation that can be. Most functions here call it.
+ * Delivers all queued messages, and completes the synchronisations that are ready. Most functions here call
+ * this function themselves.
  */
 void vq_cluster_run(struct vq_cluster *cluster);
 /* Advances the time, and wakes each node at its deadlines. */
