@@ -94,7 +94,7 @@ TEST(issue_names_the_node_on_which_the_service_last_ran)
     assert_int_equal(answer(130, ISSUE("unplaced"))->node, 1);
 }
 
-TEST(planned_move_needs_no_proof)
+TEST(service_counts_as_running_at_once_after_a_planned_move)
 {
     answer(100, RUNS(INSTANCE(n1, 10)));
     assert_string_equal(state_at(105, ISSUE("starting")), "pending");
@@ -126,7 +126,7 @@ TEST(good_recovery_with_an_hourly_monitor_is_no_outage)
     assert_string_equal(state_at(3715, RUNS(INSTANCE(n1, 3600)) FAILED(n1, 103)), "running");
 }
 
-TEST(second_failure_two_minutes_after_the_first_is_an_outage_until_proof)
+TEST(service_that_fails_again_after_two_minutes_is_down_until_it_outlasts_a_monitor_interval)
 {
     answer(100, RUNS(INSTANCE(n1, 300)) FAILED(n1, 100));
     assert_string_equal(state_at(219, RUNS(INSTANCE(n2, 300)) FAILED(n1, 219)), "unproven");
@@ -144,7 +144,7 @@ TEST(failure_of_a_replica_leaves_the_service_running)
     assert_string_equal(state_at(300, RUNS(PRIMARY(n1) "," INSTANCE(n2, 10)) FAILED(n2, 299)), "running");
 }
 
-TEST(replica_that_is_promoted_after_a_failure_needs_proof)
+TEST(replica_promoted_after_a_failure_does_not_count_as_running_at_once)
 {
     answer(100, RUNS(PRIMARY(n1) "," INSTANCE(n2, 10)));
     assert_string_equal(state_at(105, RUNS(PRIMARY(n2)) FAILED(n1, 103)), "unproven");
@@ -171,7 +171,7 @@ TEST(new_failure_counts_even_if_the_managers_clock_is_behind)
     assert_string_equal(state_at(910, RUNS(INSTANCE(n1, 10)) FAILED(n1, 100)), "unproven");
 }
 
-TEST(proof_waits_for_a_delayed_first_monitor)
+TEST(recovered_service_counts_as_running_only_after_its_delayed_first_monitor)
 {
     answer(100, RUNS(INSTANCE(n1, 10)));
     answer(105, RUNS(INSTANCE(n1, 0)) FAILED(n1, 103));
@@ -179,7 +179,7 @@ TEST(proof_waits_for_a_delayed_first_monitor)
     assert_string_equal(state_at(155, RUNS(INSTANCE(n1, 10))), "running");
 }
 
-TEST(service_that_has_hung_must_outlive_the_monitors_timeout_too)
+TEST(service_that_hung_counts_as_running_only_after_monitor_interval_plus_timeout)
 {
     answer(100, RUNS(INSTANCE(
                     n1, 10)) ", 'failures': [{'name': 'db', 'node': 'n1', 'time': 100, 'timeout_s': 20}]");

@@ -474,7 +474,7 @@ TEST(statistics_are_polled_only_while_a_client_tracks_them)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-TEST(hasten_brings_the_next_statistics_poll_forward)
+TEST(cmap_service_hasten_makes_the_next_statistics_sample_due_sooner)
 {
     cmap_service_hasten(service);
     assert_int_equal(cmap_service_deadline_ms(service), SERVICE_NEVER);

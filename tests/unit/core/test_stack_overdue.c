@@ -383,7 +383,7 @@ TEST(stalled_sync_does_not_extend_the_quorum_of_the_losing_side)
 /*
  * The device does not know the new ring yet, so its NO has a wrong ring ID. The arbiter's wait still begins.
  */
-TEST(no_vote_for_the_previous_ring_starts_the_quorum_timeout)
+TEST(device_that_casts_no_for_the_previous_ring_starts_the_quorum_timeout)
 {
     uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
 

@@ -260,7 +260,7 @@ TEST(reassembly_recovers_when_a_sender_abandons_a_message)
     assert_int_equal(delivered_count, 1);
 }
 
-TEST(has_room_turns_false_before_the_queue_overflows)
+TEST(packing_reports_lack_of_room_before_the_queue_overflows)
 {
     size_t taken = 0;
 

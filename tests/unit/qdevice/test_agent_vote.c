@@ -80,7 +80,7 @@ TEST(nack_is_confirmed_only_after_no_has_been_cast)
 }
 
 /* Upstream's votequorum can reinstate a withdrawn vote (docs/spec/observed.md), so NO is repeated. */
-TEST(repeated_nack_casts_no_again)
+TEST(device_casts_no_again_when_a_nack_is_repeated)
 {
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
@@ -126,7 +126,7 @@ TEST(wait_for_a_decision_on_a_new_ring_is_bounded_despite_echo_replies)
 /*
  * The arbiter treats a confirmed NACK as the end of the vote, even if it has not heard of the new ring yet.
  */
-TEST(nack_for_a_previous_ring_casts_no_in_the_current_ring)
+TEST(device_casts_no_in_the_current_ring_after_a_nack_for_a_previous_ring)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -136,7 +136,7 @@ TEST(nack_for_a_previous_ring_casts_no_in_the_current_ring)
 }
 
 /* After the ring change, votequorum rejects the NO for the old ring, so that cast proves nothing. */
-TEST(nack_interrupted_by_a_ring_change_is_cast_again_before_confirming)
+TEST(nack_is_confirmed_only_after_no_is_cast_for_the_new_ring)
 {
     uint64_t former;
 
@@ -155,7 +155,7 @@ TEST(nack_interrupted_by_a_ring_change_is_cast_again_before_confirming)
 }
 
 /* The synchronisation may still be waiting for another member, so votequorum still shows the old quorum. */
-TEST(no_vote_is_repeated_in_new_rings_until_votequorum_reports_quorum_loss)
+TEST(device_repeats_its_no_in_new_rings_until_votequorum_reports_quorum_loss)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -252,7 +252,7 @@ TEST(lease_expiry_noticed_before_its_timer_fires_closes_the_connection)
     agent_driver_fini(&d);
 }
 
-TEST(silent_arbiter_in_a_new_ring_leads_to_no_at_lease_expiry)
+TEST(device_in_a_new_ring_casts_no_at_lease_expiry_if_the_arbiter_is_silent)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -337,7 +337,7 @@ TEST(shorter_lease_of_a_new_session_also_limits_the_old_grant)
     }
 }
 
-TEST(new_ring_while_disconnected_casts_no_at_lease_expiry)
+TEST(disconnected_device_in_a_new_ring_casts_no_when_its_lease_expires)
 {
     granted(OURS);
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
@@ -649,7 +649,7 @@ TEST(nack_superseded_by_an_ack_is_not_confirmed)
     agent_driver_fini(&d);
 }
 
-TEST(ack_soon_after_ask_later_keeps_the_vote_without_a_gap)
+TEST(device_keeps_its_vote_if_an_ack_soon_follows_an_ask_later_reply)
 {
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_ASK_LATER, 8);

@@ -35,7 +35,7 @@ static int reported(void)
     return d.list_weight.is_known ? (int)d.list_weight.value : UNKNOWN;
 }
 
-TEST(new_ring_reports_the_latest_weight_ignoring_a_recent_probe_failure)
+TEST(device_reports_its_latest_weight_in_a_new_ring_despite_a_recent_probe_failure)
 {
     static const struct {
         int first, second, age_ms, wanted;

@@ -110,7 +110,7 @@ TEST(stalled_voter_is_replaced_early_only_if_a_no_vote_is_pending)
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + 1500);
 }
 
-TEST(short_deadline_applies_until_votequorum_accepts_the_no_vote)
+TEST(supervisor_gives_the_voter_a_short_deadline_until_votequorum_accepts_its_no)
 {
     struct world w = casting_yes();
 

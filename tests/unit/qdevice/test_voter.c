@@ -143,7 +143,7 @@ TEST(extending_the_deadline_causes_no_extra_poll)
     assert_true(clock_monotonic_ms() >= yes.until_ms);
 }
 
-TEST(extension_after_expiry_casts_yes_again_immediately)
+TEST(voter_casts_yes_again_at_once_when_an_expired_deadline_is_extended)
 {
     struct voting_command yes = command(1, AGENT_CAST_YES);
 

@@ -89,7 +89,7 @@ TEST(yes_vote_turns_into_no_at_its_deadline)
 }
 
 /* This is what happens if the agent is stalled when the network splits. */
-TEST(expired_yes_casts_no_in_the_newest_ring)
+TEST(voter_casts_no_in_the_newest_ring_when_its_yes_expires)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(ring(12, VOTING_ACCEPTED), "");
@@ -98,7 +98,7 @@ TEST(expired_yes_casts_no_in_the_newest_ring)
     assert_string_equal(ring(20, VOTING_ACCEPTED), "NO 20");
 }
 
-TEST(ring_that_forms_after_lease_expiry_gets_no_at_once)
+TEST(voter_casts_no_at_once_in_a_ring_that_forms_after_lease_expiry)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 8");
@@ -115,7 +115,7 @@ TEST(undecided_vote_turns_into_no_at_its_deadline)
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 12");
 }
 
-TEST(no_vote_is_not_carried_into_a_new_ring_before_the_deadline)
+TEST(voter_repeats_its_no_in_a_new_ring_only_at_the_deadline)
 {
     tell(AGENT_CAST_NO, 8, true, VOTING_ACCEPTED);
     assert_string_equal(ring(12, VOTING_ACCEPTED), "");
@@ -142,7 +142,7 @@ TEST(voter_without_any_command_casts_nothing)
     assert_string_equal(ring(12, VOTING_ACCEPTED), "");
 }
 
-TEST(poll_answered_with_try_again_is_retried_before_confirming)
+TEST(voter_retries_a_poll_after_try_again_and_only_then_confirms_the_command)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(tell(AGENT_CAST_NO, 8, true, VOTING_TRY_AGAIN), "NO 8");

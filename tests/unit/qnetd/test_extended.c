@@ -325,7 +325,7 @@ TEST(node_list_change_ends_the_extended_lease)
 
 /* ---- the extended lease ---- */
 
-TEST(extended_lease_starts_ten_seconds_after_a_crash_but_at_once_after_a_shutdown)
+TEST(survivor_gets_extended_lease_10_s_after_peer_crashes_but_at_once_if_it_shuts_down)
 {
     together();
     leave(1, ARBITER_GONE_EOF);
@@ -508,7 +508,7 @@ TEST(sole_holder_claim_overrides_a_recorded_lease_only_after_a_membership_report
     assert_int_equal(d.vote[1], ACK);
 }
 
-TEST(cold_start_without_a_recorded_extended_lease_waits_only_the_ordinary_lease)
+TEST(rebooted_arbiter_waits_only_the_ordinary_lease_if_no_extended_lease_is_recorded)
 {
     together();
     boot(disk);

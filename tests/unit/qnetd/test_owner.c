@@ -330,7 +330,8 @@ TEST_WITH(client_is_disconnected_if_another_arbiter_owns_its_cluster, begin_arbi
 }
 
 /* The record says that node 2 holds the vote for 5 s, so node 1 gets it only after that time. */
-TEST_WITH(takeover_waits_for_recorded_grants_to_expire, begin_arbiter, finish_arbiter)
+TEST_WITH(arbiter_that_takes_over_a_cluster_waits_for_recorded_grants_to_expire, begin_arbiter,
+          finish_arbiter)
 {
     assert_string_equal(driver_acquired(&d, "2", 5000), "1<INIT_REPLY 0");
     assert_null(strstr(report(1), "ACK 1.8"));

@@ -353,7 +353,7 @@ TEST(two_of_three_nodes_wait_for_the_grace_period)
  * A Quorate device with a short lease connects first, but the absent node may run an upstream device. The
  * default heartbeat interval is 2 s for Quorate's device and 8 s for upstream's.
  */
-TEST(grace_period_assumes_the_lease_of_an_upstream_device)
+TEST(grace_period_lasts_an_upstream_lease_even_if_the_connected_device_has_a_shorter_one)
 {
     start(false);
     d.instance = 77;
