@@ -58,11 +58,11 @@ static void add_failed_devices(const struct state *state, json_t *issues)
     devices = xml_select(state->cib, FENCE_DEVICES);
     for (int i = 0; i < state->failures->nodeNr; i++) {
         const xmlNode *history = state->failures->nodeTab[i];
-        const char *id = xml_attribute(history, "id");
+        struct name id = resource_id(history);
 
-        if (xml_find(devices, "id", id) != NULL &&
+        if (xml_find(devices, "id", id.text) != NULL &&
             (history_is_over_threshold(history) || retries_in_vain(history)))
-            issue_add(issues, id, "fence_device", xml_attribute(history->parent, "name"), false);
+            issue_add(issues, id.text, "fence_device", xml_attribute(history->parent, "name"), false);
     }
     xmlXPathFreeNodeSet(devices);
 }

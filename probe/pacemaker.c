@@ -157,7 +157,7 @@ static const char *own_meta(const struct state *state, const char *id, const cha
 
 const char *cib_meta(const struct state *state, const xmlNode *resource, const char *name)
 {
-    const xmlNode *derived = xml_find(state->derived, "id", xml_attribute(resource, "id"));
+    const xmlNode *derived = xml_find(state->derived, "id", resource_id(resource).text);
     const char *value = own_meta(state, xml_attribute(resource, "id"), name);
 
     if (value == NULL && derived != NULL)

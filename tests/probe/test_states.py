@@ -90,6 +90,7 @@ def _cases(**named):
 
 # ---- weights and options ----
 
+_UNIQUE = meta("c", **{"globally-unique": "true"})
 _TEMPLATE = dummy("t", priority=4).replace("primitive", "template")
 
 
@@ -101,6 +102,10 @@ _TEMPLATE = dummy("t", priority=4).replace("primitive", "template")
     group=(f'<group id="g">{meta("g", priority=2)}{dummy("a")}{dummy("b", priority=5)}</group>', 7 * PRIORITY + 2001),
     clone=(f'<clone id="c"><group id="g">{meta("g", priority=2)}{dummy("a")}</group></clone>', 2 * PRIORITY + 1001),
     template=(f'{_TEMPLATE}<primitive id="a" template="t"/>', 4 * PRIORITY + 1001),
+    template_in_unique_clone=(
+        f'{_TEMPLATE}<clone id="c">{_UNIQUE}<primitive id="a" template="t"/></clone>',
+        4 * PRIORITY + 1001,
+    ),
 )
 def test_running_resources_determine_the_weight(probe, case):
     assert probe(case[0]).get("weight") == case[1]
@@ -112,7 +117,6 @@ def test_bundle_counts_for_its_host(probe):
 
 
 _GROUP = f'<group id="g">{dummy("a")}{dummy("b", **{"target-role": "Stopped"})}</group>'
-_UNIQUE = meta("c", **{"globally-unique": "true"})
 _DISABLED = meta("c", **{"target-role": "Stopped"})
 
 
@@ -197,6 +201,12 @@ def _check(probe, case, **common):
     in_set=_case(["db failed"], DB_AND_WEB, DISABLE.replace("db", "web"), *_give_up("db", 1, 2), constraints=IN_SET),
     unfenced=_case(["db unfenced n1"], PLAIN + FENCE_DEVICE, f"{INJECT} --node-fail n1", options=FENCING),
     fence_device=_case(["fence fence_device n2"], FENCE_DEVICE, *_give_up("fence", 2), options=FENCING),
+    unique_fence_device=_case(
+        ["fence fence_device n2"],
+        f'<clone id="c">{_UNIQUE}{FENCE_DEVICE}</clone>',
+        *_give_up("fence:1", 2),
+        options=FENCING,
+    ),
     unfenceable=_case(["n2 unfenceable n2"], FENCE_DEVICE.replace("n2", "n2.example"), options=FENCING),
 )
 def test_abandoned_services_and_broken_fencing_are_issues(probe, case):
