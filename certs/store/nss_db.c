@@ -90,8 +90,13 @@ static enum q_err write_module_list(const char *dir, struct q_failure *why)
         "SHA256,SHA512] askpw=any timeout=30})\n\n";
     char path[CERTS_PATH_SIZE];
     FILE *file = fopen(certs_path(dir, "pkcs11.txt", path), "wxe");
+    bool is_written;
 
-    if (file != NULL && (fputs(text, file) == EOF) + (fclose(file) != 0) > 0)
+    /* An existing file is kept. NSS reports a directory that it cannot use. */
+    if (file == NULL)
+        return Q_OK;
+    is_written = fputs(text, file) != EOF;
+    if (fclose(file) != 0 || !is_written)
         return certs_fail_errno(why, "Cannot write", path);
     return Q_OK;
 }
