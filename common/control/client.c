@@ -147,7 +147,7 @@ static void read_status_line(struct control_answer *answer)
     else
         fail(answer, CONTROL_UNKNOWN_REPLY,
              "The answer begins with neither OK nor Error; check the socket's path");
-    if (answer->outcome == CONTROL_REFUSED)
+    if (answer->body.size > 0)
         printable_disarm(answer->body.data + answer->body.start, answer->body.size, true);
 }
 

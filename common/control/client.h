@@ -19,7 +19,7 @@
 
 enum control_outcome {
     CONTROL_OK,             /* `body` is the reply after the line "OK" */
-    CONTROL_REFUSED,        /* body is the daemon's error text, without control characters */
+    CONTROL_REFUSED,        /* `body` is the daemon's error text */
     CONTROL_INTERNAL,       /* the request is too long, cannot be sent, or the status line is too long */
     CONTROL_CANNOT_CONNECT, /* error_text is from strerror() */
     CONTROL_NO_REPLY,       /* the daemon closed the connection without a reply */
@@ -30,6 +30,7 @@ enum control_outcome {
 struct control_answer {
     enum control_outcome outcome;
     bool is_denied; /* with CONTROL_CANNOT_CONNECT: permission was denied */
+    /* The body is safe for a terminal: printable_disarm() has been applied to its lines. */
     struct q_buf body;
     char error_text[CONTROL_ERR_SIZE]; /* what went wrong, without the program's name */
 };

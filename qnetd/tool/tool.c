@@ -10,7 +10,6 @@
 #include <unistd.h>
 #include <strings.h>
 
-#include "common/base/printable.h"
 #include "common/os/arbiter_paths.h"
 #include "common/os/terminal.h"
 
@@ -52,8 +51,6 @@ static enum tool_exit run_text(const struct control_tool *options, const char *w
     control_tool_ask(options, words, verbose, &answer);
     status = control_tool_explain(options, &answer);
     if (answer.outcome == CONTROL_OK) {
-        /* Never pass control characters from the answer on to the terminal. */
-        printable_disarm(answer.body.data + answer.body.start, answer.body.size, true);
         fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
         if (options->operation == TOOL_LIST && options->cluster != NULL && options->cluster[0] != '\0' &&
             answer.body.size == 0)

@@ -7,7 +7,6 @@
 #include "certs/enrol/daemon.h"
 #include "certs/enrol/revoke.h"
 #include "certs/logic/name.h"
-#include "common/base/printable.h"
 #include "quorate/commands/notify.h"
 #include "quorate/data/backup.h"
 #include "quorate/data/data.h"
@@ -48,7 +47,6 @@ enum q_err run_forget(struct call *call, struct q_failure *why)
     enum q_err err = daemon_ask(&request, &answer, why);
 
     if (err == Q_OK && answer.body.size > 0) {
-        printable_disarm(answer.body.data + answer.body.start, answer.body.size, true);
         fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
         printf("Its certificates stay valid, and keep its name reserved, unless you run quorate revoke %s.\n",
                words_shell(cluster).text);

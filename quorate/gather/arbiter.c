@@ -321,7 +321,6 @@ static void read_upstream(uint64_t timeout_ms, struct arbiter_facts *arbiter)
     } else {
         char *body = (char *)answer.body.data + answer.body.start;
 
-        printable_disarm(body, strlen(body), true);
         for (char *line = strtok_r(body, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
             read_line(&at, line);
     }

@@ -92,6 +92,22 @@ TEST(replies_are_classified_as_ok_refused_or_unknown)
     }
 }
 
+TEST(control_characters_in_any_reply_are_replaced)
+{
+    static const char *const replies[] = {"OK\n\033[2J\r\302\233\tn\303\266\n",
+                                          "Error\n\033[2J\r\302\233\tn\303\266\n"};
+    static const char safe[] = "?[2J???\tn\303\266\n";
+
+    for (size_t i = 0; i < ARRAY_COUNT(replies); i++) {
+        struct control_answer answer;
+
+        ask(replies[i], &answer);
+        assert_int_equal(answer.body.size, strlen(safe));
+        assert_memory_equal(q_buf_bytes(&answer.body), safe, strlen(safe));
+        control_answer_fini(&answer);
+    }
+}
+
 TEST(hangup_by_the_daemon_is_reported_as_no_reply)
 {
     struct control_answer answer;
