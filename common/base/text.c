@@ -86,14 +86,22 @@ bool text_starts_with(const char *text, const char *start)
 
 bool text_has_setting(const char *text, const char *key, const char *value)
 {
-    while (*text != '\0') {
-        size_t length;
+    bool is_continued = false, has_key = false;
 
-        text += strspn(text, " \t\n");
-        length = strcspn(text, "\n");
-        if (text_starts_with(text, key) && memmem(text, length, value, strlen(value)) != NULL)
+    while (*text != '\0') {
+        const char *line = text + strspn(text, " \t");
+        size_t length = strcspn(line, "\n");
+
+        text = line + length;
+        if (*text == '\n')
+            text++;
+        if (*line == '#' || *line == ';')
+            continue;
+        if (!is_continued)
+            has_key = text_starts_with(line, key);
+        if (has_key && memmem(line, length, value, strlen(value)) != NULL)
             return true;
-        text += length;
+        is_continued = length > 0 && line[length - 1] == '\\';
     }
     return false;
 }

@@ -29,8 +29,8 @@ struct utc_text text_utc(int64_t seconds);
 bool text_starts_with(const char *text, const char *start);
 
 /*
- * Returns whether a line of the text begins with `key`, after any blanks, and contains `value`. So a line
- * that is commented out does not count.
+ * Returns whether a line of the text begins with `key`, after any blanks, and contains `value`. As in a
+ * systemd unit, a backslash at its end continues a line, and lines that begin with # or ; are skipped.
  */
 bool text_has_setting(const char *text, const char *key, const char *value);
 

@@ -209,7 +209,7 @@ bool gather_unit_overrides(const char *unit, const char *key)
     for (size_t i = 0; i < found.gl_pathc && !does; i++) {
         const char *text = read_file(found.gl_pathv[i], NULL);
 
-        does = text != NULL && strstr(text, kept_text("\n%s", key)) != NULL;
+        does = text != NULL && text_has_setting(text, key, "");
     }
     globfree(&found);
     return does;

@@ -22,6 +22,7 @@ common_tests = \
 	tests/unit/common/test_qb_listener \
 	tests/unit/common/test_syslog_socket \
 	tests/unit/common/test_tcp \
+	tests/unit/common/test_text \
 	tests/unit/common/test_tls_channel \
 	tests/unit/common/test_tls_expiry \
 	tests/unit/common/test_tls_file_watch \
