@@ -211,8 +211,21 @@ static void find_by_listed_names(struct config_reading *r)
         config->local_index = SIZE_MAX;
 }
 
+/* Returns whether any node has a name or a ring0_addr, by which a host could recognise itself. */
+static bool has_names(const struct core_config *config)
+{
+    for (size_t i = 0; i < config->node_count; i++) {
+        if (config->nodes[i].name != NULL || config->nodes[i].address_texts[0] != NULL)
+            return true;
+    }
+    return false;
+}
+
 void config_find_local_node(struct config_reading *r)
 {
+    /* Without names no lookup can help, and a silent name server would block the start for ever. */
+    if (!has_names(r->config))
+        return;
     if (!find_by_node_name(r) && !find_by_local_addresses(r))
         find_by_listed_names(r);
 }

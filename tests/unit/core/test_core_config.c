@@ -493,6 +493,25 @@ TEST(dns_timeout_is_a_transient_error_but_an_unknown_name_is_not)
     assert_int_equal(loaded.report.transient_count, 1);
 }
 
+static bool waits_for_reverse_lookup(const char *text)
+{
+    config_host_loaded_fini(&loaded);
+    assert_int_equal(config_host_load_at(&loaded, CONFIG_HOST_SILENT_ADDRESS, text, strlen(text), NULL),
+                     Q_ERR_INVALID);
+    return loaded.report.transient_count == loaded.report.error_count;
+}
+
+TEST(start_waits_for_the_name_server_only_if_the_node_list_could_name_this_host)
+{
+    assert_true(waits_for_reverse_lookup(
+        "totem {\nversion: 2\n}\nnodelist {\nnode {\nring0_addr: n2\nnodeid: 2\n}\n}\n"));
+    assert_false(
+        waits_for_reverse_lookup("totem {\nversion: 2\ntransport: udp\ninterface {\nbindnetaddr: 10.4.0.0\n"
+                                 "mcastaddr: 239.1.1.1\n}\n}\n"));
+    assert_false(waits_for_reverse_lookup(
+        "totem {\nversion: 2\n}\nnodelist {\nnode {\nring1_addr: n2\nnodeid: 2\n}\n}\n"));
+}
+
 TEST(ip_dscp_accepts_only_valid_numbers_and_class_names)
 {
     static const struct {

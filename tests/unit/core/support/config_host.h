@@ -19,6 +19,9 @@
 #include "core/config/config_reload.h"
 #include "core/config/core_config.h"
 
+/* The name server does not answer a reverse lookup of this address. */
+#define CONFIG_HOST_SILENT_ADDRESS "10.4.0.253"
+
 static const char *const config_host_crypto[] = {"nss", "openssl", NULL};
 static const char *const config_host_compression[] = {"zlib", "lz4", NULL};
 
@@ -81,6 +84,7 @@ static inline void config_host_answer(enum conf_fact_kind kind, const char *text
         fact->found = strcmp(text, "root") == 0 || (text[0] != '\0' && strlen(text) < 4 && digits == 0);
         return;
     case CONF_FACT_HOST_NAME:
+        fact->no_answer = strcmp(text, CONFIG_HOST_SILENT_ADDRESS) == 0;
         return;
     case CONF_FACT_KEY_FILE:
     case CONF_FACT_LOG_FILE:
