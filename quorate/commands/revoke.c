@@ -84,9 +84,49 @@ static const char *certified_name(const struct plan *plan, const char *name)
     return name;
 }
 
+/* Returns whether a node other than `name` uses the certificate for `certified`, or is named in it. */
+static bool is_shared(const struct plan *plan, const char *name, const char *certified)
+{
+    json_t *node;
+    size_t index;
+
+    json_array_foreach(json_object_get(plan->roster, "nodes"), index, node)
+    {
+        const char *other = q_json_string(node, "name");
+
+        if (certs_name_same(other, name))
+            continue;
+        if (certs_name_same(q_json_string(node, "certified"), certified) ||
+            certs_node_match(other, certified) != CERTS_MATCH_NONE)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Returns the name to revoke. That is the name in the certificate that the node uses, unless revoking that
+ * certificate would hit another node, and the typed name is on record itself.
+ */
+static const char *wanted_name(const struct plan *plan, const char *typed)
+{
+    const char *certified = certified_name(plan, typed), *name;
+    json_t *unused;
+
+    if (certs_node_match(certified, typed) != CERTS_MATCH_NONE || !is_shared(plan, typed, certified))
+        return certified;
+    json_object_foreach(plan->names, name, unused)
+    {
+        if (certs_node_match(name, typed) != CERTS_MATCH_NONE) {
+            printf("%s uses the certificate of %s, which stays valid.\n", typed, certified);
+            return typed;
+        }
+    }
+    return certified;
+}
+
 static enum q_err choose_node(struct plan *plan, const char *typed, struct q_failure *why)
 {
-    const char *wanted = certified_name(plan, typed), *name, *similar = NULL;
+    const char *wanted = wanted_name(plan, typed), *name, *similar = NULL;
     char list[FACTS_WHY_SIZE] = "";
     unsigned similar_count = 0;
     json_t *unused;
