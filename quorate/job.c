@@ -107,7 +107,7 @@ enum q_err job_record(enum change_state state, const char *command, const char *
                    ? Q_OK
                    : q_fail(why, Q_ERR_IO, "Cannot remove " RECORD_FILE ": %s.", strerror(errno));
     snprintf(text, sizeof(text), "%s\n%s\n%s\n", state_names[state], command, detail);
-    (void)mkdir(RECORD_DIRECTORY, 0755);
+    (void)file_make_directory(RECORD_DIRECTORY, 0755);
     directory = open(RECORD_DIRECTORY, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (directory < 0 ||
         !file_replace_durably(directory, RECORD_NAME, RECORD_NAME ".new", text, strlen(text)))

@@ -13,6 +13,7 @@
 #include "common/base/services_report.h"
 #include "common/base/text.h"
 #include "common/os/clock.h"
+#include "common/os/file.h"
 #include "common/os/thread.h"
 
 #define LOCK_FILE EVENT_LOG_DIRECTORY "/events.lock"
@@ -92,14 +93,19 @@ static void append_to(const struct log *log, const char *path, const void *lines
 {
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
     char old_path[PATH_MAX];
+    bool is_new;
 
     if (fd < 0)
         return;
+    is_new = lseek(fd, 0, SEEK_END) == 0;
     snprintf(old_path, sizeof(old_path), "%s" EVENT_LOG_OLD, path);
     if (write(fd, lines, size) > 0 && lseek(fd, 0, SEEK_CUR) > log->full_size)
         (void)rename(path, old_path);
-    if (path == log->saved_path)
+    if (path == log->saved_path) {
         (void)fsync(fd);
+        if (is_new)
+            (void)file_sync_parent(path);
+    }
     close(fd);
 }
 
@@ -110,7 +116,7 @@ static void *save(void *context)
     char packet[PACKET_SIZE];
     ssize_t size;
 
-    (void)mkdir(EVENT_LOG_SAVED_DIRECTORY, 0755);
+    (void)file_make_directory(EVENT_LOG_SAVED_DIRECTORY, 0755);
     while ((size = recv(log->queue[0], packet, sizeof(packet), 0)) > 0)
         append_to(log, log->saved_path, packet, (size_t)size);
     return NULL;

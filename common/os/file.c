@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -119,6 +121,39 @@ bool file_replace_durably(int directory_fd, const char *name, const char *name_n
 {
     return file_write_durably(directory_fd, name_new, bytes, size, NULL) &&
            renameat(directory_fd, name_new, directory_fd, name) == 0 && fsync(directory_fd) == 0;
+}
+
+bool file_replace_path_durably(const char *path, const void *bytes, size_t size)
+{
+    char new_path[PATH_MAX + sizeof(".new")];
+    int error;
+
+    snprintf(new_path, sizeof(new_path), "%s.new", path);
+    if (file_write_durably(AT_FDCWD, new_path, bytes, size, NULL) && rename(new_path, path) == 0)
+        return file_sync_parent(path);
+    error = errno;
+    (void)unlink(new_path);
+    errno = error;
+    return false;
+}
+
+bool file_sync_parent(const char *path)
+{
+    char copy[PATH_MAX];
+    int fd;
+
+    snprintf(copy, sizeof(copy), "%s", path);
+    fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    /* EINVAL means that this file system cannot flush directories. */
+    return fd >= 0 && close_with(fd, fsync(fd) == 0 || errno == EINVAL);
+}
+
+bool file_make_directory(const char *path, mode_t mode)
+{
+    if (mkdir(path, mode) != 0)
+        return errno == EEXIST;
+    (void)file_sync_parent(path);
+    return true;
 }
 
 bool file_has_room(const char *directory)

@@ -39,6 +39,15 @@ bool file_replace(int directory_fd, const char *name, const char *name_new, cons
 bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
                           size_t size);
 
+/* Replaces the file at `path` like file_replace_durably, by way of PATH.new, which a failure removes. */
+bool file_replace_path_durably(const char *path, const void *bytes, size_t size);
+
+/* Flushes the directory that contains `path`. Until then, a power failure may undo a creation or rename. */
+bool file_sync_parent(const char *path);
+
+/* Creates a directory unless the path exists, and then tries to flush its parent. */
+bool file_make_directory(const char *path, mode_t mode);
+
 /*
  * Returns whether root could create a file in this directory, without writing anything. If the disk is full,
  * errno is ENOSPC.

@@ -43,20 +43,14 @@ struct file_writer {
     bool has_thread;
 };
 
-/* Opens the directory. If it has to be created, its parent is flushed too, to make that durable. */
+/* Opens the directory, and creates it first if it is missing. */
 static int open_directory(const char *path)
 {
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), parent_fd;
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    if (fd >= 0 || errno != ENOENT || mkdir(path, 0700) != 0)
+    if (fd >= 0 || errno != ENOENT || !file_make_directory(path, 0700))
         return fd;
-    fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    parent_fd = fd < 0 ? -1 : openat(fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (parent_fd >= 0) {
-        (void)fsync(parent_fd);
-        close(parent_fd);
-    }
-    return fd;
+    return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
 static bool carry_out(const struct job *job, int directory_fd)

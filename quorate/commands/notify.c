@@ -117,9 +117,8 @@ static enum q_err save(const char *url, struct q_failure *why)
     int fd;
 
     if (arbiter_data_dir() == NULL)
-        (void)mkdir(Q_SYSCONFDIR "/quorate", 0755);
-    fd = mkdir(directory, 0700) == 0 || errno == EEXIST ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-                                                        : -1;
+        (void)file_make_directory(Q_SYSCONFDIR "/quorate", 0755);
+    fd = file_make_directory(directory, 0700) ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     if (fd < 0 || !file_replace_durably(fd, name, kept_text(".%s", name), line, strlen(line)))
         err = q_fail(why, Q_ERR_IO, "Cannot save the URL in %s: %s.", directory, strerror(errno));
     if (fd >= 0)

@@ -210,8 +210,8 @@ void queue_add(const struct target *target, const struct notice *notice)
 
     if (strcmp(notice->event, NOTICE_EVENT) == 0) {
         entry.number = ++queue->number;
-        (void)mkdir(notify_path(NOTIFY_PATH_OUTBOX), 0700);
-        (void)file_write_durably(AT_FDCWD, file_of(target, entry.number), &entry, sizeof(entry), NULL);
+        (void)file_make_directory(notify_path(NOTIFY_PATH_OUTBOX), 0700);
+        (void)file_replace_path_durably(file_of(target, entry.number), &entry, sizeof(entry));
     }
     if (write(queue->pipe, &entry, sizeof(entry)) < 0 && errno == EAGAIN) {
         fprintf(stderr, "Cannot notify %s of %s: too many messages are waiting.\n", target->label,

@@ -2,7 +2,6 @@
 #include "quorate/notify/sender.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -54,15 +53,12 @@ static void load(void)
 static void save(void)
 {
     const char *path = notify_path(NOTIFY_PATH_TOLD);
-    char new_path[PATH_MAX] = "";
     struct q_buf text = {0};
 
     alerts_save(&alerts, &text);
-    SAY(new_path, "%s.new", path);
     if (!text.failed &&
         (text.size != saved.size || memcmp(q_buf_bytes(&text), q_buf_bytes(&saved), text.size) != 0) &&
-        file_write_durably(AT_FDCWD, new_path, q_buf_bytes(&text), text.size, NULL) &&
-        rename(new_path, path) == 0) {
+        file_replace_path_durably(path, q_buf_bytes(&text), text.size)) {
         q_buf_reset(&saved);
         q_buf_append(&saved, q_buf_bytes(&text), text.size);
     }
@@ -89,7 +85,7 @@ static bool become_sender(bool is_page)
             return false;
         if (arbiter_data_dir() == NULL) {
             (void)mkdir(EVENT_LOG_DIRECTORY, 0755);
-            (void)mkdir(EVENT_LOG_SAVED_DIRECTORY, 0755);
+            (void)file_make_directory(EVENT_LOG_SAVED_DIRECTORY, 0755);
         }
         err = pid_lock_take(&lock, notify_path(NOTIFY_PATH_LOCK), NULL);
         if (err != Q_OK)
