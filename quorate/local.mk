@@ -111,6 +111,7 @@ quorate_anywhere = \
 	quorate/job.c \
 	quorate/json.c \
 	quorate/main.c \
+	quorate/notify/notice_file.c \
 	quorate/notify/queue.c \
 	quorate/notify/sample.c \
 	quorate/notify/send.c \

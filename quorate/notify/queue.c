@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,6 +17,7 @@
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "quorate/logic/notify/backlog.h"
+#include "quorate/notify/notice_file.h"
 #include "quorate/notify/send.h"
 
 #define QUEUE_SIZE (BACKLOG_MAX * PIPE_BUF)
@@ -47,7 +47,7 @@ static const char *file_of(const struct target *target, uint64_t number)
     path[0] = '\0';
     SAY(path, "%s/%08" PRIx32 "-", notify_path(NOTIFY_PATH_OUTBOX),
         hash_bytes_32(target->address, strlen(target->address)));
-    SAY(path, number == ALL_FILES ? "*" : "%020" PRIu64, number);
+    SAY(path, number == ALL_FILES ? "*[0-9]" : "%020" PRIu64, number);
     return path;
 }
 
@@ -161,28 +161,38 @@ static struct queue *find(const struct target *target)
     return NULL;
 }
 
-/*
- * Queues the target's messages from the outbox, and deletes damaged files. Without `is_wanted`, it deletes
- * all of the target's files instead.
- */
+/* Puts the message in a file into the target's pipe. An unreadable file is reported, and set aside. */
+static void requeue(struct queue *queue, const char *path)
+{
+    const char *problem = "its name is invalid";
+    char aside[PATH_MAX] = "";
+    struct entry entry = {0};
+
+    if (text_parse_number(strrchr(path, '-') + 1, 1, INT64_MAX, &entry.number) &&
+        strcmp(file_of(&queue->target, entry.number), path) == 0) {
+        queue->number = entry.number;
+        problem = notice_file_read(path, &entry.notice);
+    }
+    if (problem == NULL) {
+        (void)!write(queue->pipe, &entry, sizeof(entry));
+        return;
+    }
+    SAY(aside, "%s.damaged", path);
+    fprintf(stderr, "Cannot read a message for %s: %s. Check and remove %s.\n", queue->target.label, problem,
+            rename(path, aside) == 0 ? aside : path);
+}
+
+/* Queues the target's messages from the outbox. Without `is_wanted`, it deletes their files instead. */
 static void read_outbox(struct queue *queue, bool is_wanted)
 {
     glob_t files = {0};
 
     (void)glob(file_of(&queue->target, ALL_FILES), 0, NULL, &files);
     for (size_t i = 0; i < files.gl_pathc; i++) {
-        struct q_buf bytes = {0};
-        struct entry entry = {0};
-
-        if (is_wanted && file_read_path(files.gl_pathv[i], &bytes) && bytes.size == sizeof(entry))
-            memcpy(&entry, q_buf_bytes(&bytes), sizeof(entry));
-        if (strcmp(file_of(&queue->target, entry.number), files.gl_pathv[i]) == 0) {
-            queue->number = entry.number;
-            (void)!write(queue->pipe, &entry, sizeof(entry));
-        } else {
+        if (is_wanted)
+            requeue(queue, files.gl_pathv[i]);
+        else
             (void)unlink(files.gl_pathv[i]);
-        }
-        q_buf_fini(&bytes);
     }
     globfree(&files);
 }
@@ -211,7 +221,9 @@ void queue_add(const struct target *target, const struct notice *notice)
     if (strcmp(notice->event, NOTICE_EVENT) == 0) {
         entry.number = ++queue->number;
         (void)file_make_directory(notify_path(NOTIFY_PATH_OUTBOX), 0700);
-        (void)file_replace_path_durably(file_of(target, entry.number), &entry, sizeof(entry));
+        if (!notice_file_write(file_of(target, entry.number), notice))
+            fprintf(stderr, "Cannot save a message in %s: %s. Sending it anyway.\n",
+                    notify_path(NOTIFY_PATH_OUTBOX), strerror(errno));
     }
     if (write(queue->pipe, &entry, sizeof(entry)) < 0 && errno == EAGAIN) {
         fprintf(stderr, "Cannot notify %s of %s: too many messages are waiting.\n", target->label,
