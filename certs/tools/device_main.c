@@ -320,7 +320,7 @@ static int list(const struct node_certutil *call)
     listing_begin(&listing, call->common.json);
     listing.ca_certs = identity.ca_certs;
     for (int i = 0; i < sk_X509_num(identity.ca_certs); i++)
-        listing_add(&listing, "authority", sk_X509_value(identity.ca_certs, i));
+        listing_add(&listing, "ca", sk_X509_value(identity.ca_certs, i));
     listing_add(&listing, "cluster", identity.cert);
     certs_identity_fini(&identity);
     return listing_end(&listing) ? TOOL_OK : TOOL_FAILED;

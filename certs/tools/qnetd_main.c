@@ -303,7 +303,7 @@ static void list_certificates(struct listing *listing, const struct certs_ca *ca
 {
     listing->ca_certs = certs_ca_identity(ca)->ca_certs;
     for (int i = 0; i < sk_X509_num(listing->ca_certs); i++)
-        listing_add(listing, i > 0 && roll_over_has_begun(ca) ? "former" : "authority",
+        listing_add(listing, i > 0 && roll_over_has_begun(ca) ? "former_ca" : "ca",
                     sk_X509_value(listing->ca_certs, i));
     listing_add(listing, "arbiter", certs_ca_identity(ca)->cert);
     for (int i = 0; i < sk_X509_num(issued); i++) {

@@ -100,8 +100,8 @@ static json_t *without_arbiter(const struct agent_config *config, const struct a
 
 static json_t *arbiter(const struct device *device, const struct agent_status *status)
 {
-    static const char *const states[] = {"idle",     "resolving", "connecting", "preinit",
-                                         "securing", "init",      "connected"};
+    static const char *const states[] = {"idle",          "resolving", "connecting", "preinit",
+                                         "tls_handshake", "init",      "connected"};
     json_t *object = json_object();
 
     q_json_set(&object, "host", text(device->config.host_list[status->host]));

@@ -43,7 +43,7 @@ char *group_view_describe(const struct arbiter *arbiter, const struct tls_facts 
     q_json_set_text(&value, "host", host);
     q_json_set_integer(&value, "clusters", arbiter_cluster_count(arbiter));
     q_json_set_integer(&value, "clients", arbiter_client_count(arbiter));
-    q_json_set(&value, "authority", digest(&ca));
+    q_json_set(&value, "ca", digest(&ca));
     q_json_set(&value, "revocations", digest(&revocations));
     q_json_set(&value, "settings", digest(&settings));
     text = q_json_dumps(value, JSON_COMPACT);
@@ -57,7 +57,7 @@ static void read_arbiter(struct group_arbiter *arbiter, const struct q_buf *text
     static const char *const shared[][2] = {
         {"settings", "has different voting settings: give all arbiters the same options"},
         {"revocations", "has a different revocation list: copy the newest list to all arbiters"},
-        {"authority", "trusts other CAs: copy the same certificates to all arbiters"},
+        {"ca", "trusts other CAs: copy the same certificates to all arbiters"},
     };
     json_t *value = json_loadb((const char *)q_buf_bytes(text), text->size, 0, NULL);
     const char *host = json_string_value(json_object_get(value, "host"));

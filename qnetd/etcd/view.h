@@ -18,7 +18,7 @@ struct group_arbiter {
     char host[72]; /* the host name, made printable */
     uint32_t clusters;
     uint32_t clients;
-    /* What differs from our own arbiter: "authority", "revocations" or "settings". NULL if nothing does. */
+    /* What differs from our own arbiter: "ca", "revocations" or "settings". NULL if nothing does. */
     const char *differs;
 };
 

@@ -355,7 +355,7 @@ uint64_t arbiter_grace_period_end_ms(const struct arbiter *arbiter, const struct
     return grace_applies(arbiter, cluster) ? grace_end_ms(arbiter, cluster) : 0;
 }
 
-uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter)
+uint64_t arbiter_last_grace_period_end_ms(const struct arbiter *arbiter)
 {
     uint64_t end_ms = 0;
 

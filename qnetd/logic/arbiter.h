@@ -277,7 +277,7 @@ uint32_t arbiter_cluster_count(const struct arbiter *arbiter); /* clusters with 
 uint64_t arbiter_grace_period_end_ms(const struct arbiter *arbiter, const struct cluster *cluster);
 
 /* Returns when the last cluster's startup grace period ends, or 0. This visits every client. */
-uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter);
+uint64_t arbiter_last_grace_period_end_ms(const struct arbiter *arbiter);
 
 /*
  * These iterate over the clusters in order of appearance, and return NULL at the end. They include clusters

@@ -74,8 +74,8 @@ void status_review(const struct status_source *source)
         condition_clear(CONDITION_ETCD);
     condition_update(status_refusals(source, text) != NULL, CONDITION_CLIENTS_REFUSED, LOG_WARNING, "%s",
                      text);
-    condition_update(arbiter_quarantine_end_ms(source->arbiter) > source->now_ms, CONDITION_GRACE_PERIOD,
-                     LOG_WARNING,
+    condition_update(arbiter_last_grace_period_end_ms(source->arbiter) > source->now_ms,
+                     CONDITION_GRACE_PERIOD, LOG_WARNING,
                      "Votes granted before this start are not known: a partition that needs the vote may "
                      "have to wait until they have expired");
 }

@@ -77,7 +77,7 @@ static json_t *tls_value(const struct status_source *source)
     q_json_set_bool(&object, "client_certificate_required", required);
     if (identity == NULL || identity->credentials == NULL) {
         q_json_set_null(&object, "certificate");
-        q_json_set(&object, "authorities", ca_certs);
+        q_json_set(&object, "ca_certificates", ca_certs);
         return object;
     }
     facts = tls_credentials_facts(identity->credentials);
@@ -85,7 +85,7 @@ static json_t *tls_value(const struct status_source *source)
         q_json_append(&ca_certs, certificate_value(&facts->ca[i]));
     q_json_set(&object, "source", text_value(facts->source));
     q_json_set(&object, "certificate", certificate_value(&facts->own));
-    q_json_set(&object, "authorities", ca_certs);
+    q_json_set(&object, "ca_certificates", ca_certs);
     return object;
 }
 
@@ -113,7 +113,7 @@ static json_t *limits_value(const struct settings *settings)
     return object;
 }
 
-static json_t *quarantine_value(const struct status_source *source, uint64_t end_ms)
+static json_t *grace_period_value(const struct status_source *source, uint64_t end_ms)
 {
     return end_ms > source->now_ms ? moment_value(source, end_ms) : json_null();
 }
@@ -172,8 +172,8 @@ void status_json(const struct status_source *source, struct q_buf *out)
         q_json_set(&root, "started", q_json_time(source->decisions->started_ms));
         q_json_set_integer(&root, "presence_entries", source->decisions->presence_count);
     }
-    q_json_set(&root, "quarantine_until",
-               quarantine_value(source, arbiter_quarantine_end_ms(source->arbiter)));
+    q_json_set(&root, "grace_period_until",
+               grace_period_value(source, arbiter_last_grace_period_end_ms(source->arbiter)));
     q_json_set_integer(&root, "newest_decision",
                        source->decisions == NULL ? 0 : source->decisions->newest_seq);
     q_json_set(&root, "refused", text_or_null(status_refusals(source, text)));
@@ -382,8 +382,8 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
     q_json_set(&object, "phase_until", moment_value(source, phase_until_ms(cluster)));
     q_json_set(&object, "waiting_for", text_or_null(cluster->waiting_for));
     q_json_set(&object, "warning", text_or_null(cluster->warning));
-    q_json_set(&object, "quarantine_until",
-               quarantine_value(source, arbiter_grace_period_end_ms(source->arbiter, cluster)));
+    q_json_set(&object, "grace_period_until",
+               grace_period_value(source, arbiter_grace_period_end_ms(source->arbiter, cluster)));
     q_json_set(&object, "reason", text_or_null(cluster->verdict.reason));
     q_json_set(&object, "decided", moment_value(source, cluster->decided_ms));
     q_json_set_text(&object, "stale_node", stale_node);

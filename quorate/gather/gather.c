@@ -354,7 +354,7 @@ static void listen_again(struct facts *facts)
             struct link_facts *link = &facts->core.nodes[i].links[k];
             const struct link_facts *after = &later.nodes[i].links[k];
 
-            link->is_half_deaf = !link->up && !after->up && after->pings_heard > link->pings_heard;
+            link->is_one_way = !link->up && !after->up && after->pings_heard > link->pings_heard;
         }
     }
 }

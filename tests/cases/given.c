@@ -113,7 +113,7 @@ static const struct field fields[] = {
     FACT(core.ring.pause_ms), FACT(core.ring.tokens_lost),
 
     NODE(name), NODE(votes), NODE(config_version), NODE(has_device), NODE(has_device_vote),
-    NODE(has_registered_device), LINK(known), LINK(up), LINK(is_half_deaf), LINK(down_count), LINK(mtu),
+    NODE(has_registered_device), LINK(known), LINK(up), LINK(is_one_way), LINK(down_count), LINK(mtu),
     NODE(left_without_device), NODE(is_unseen),
     LINK(latency_us), LINK(address),
 

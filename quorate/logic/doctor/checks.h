@@ -52,7 +52,7 @@ void say_way_out(const struct facts *facts, struct finding *f);
  */
 void say_to_leave(const struct facts *facts, struct finding *f);
 /* checks_device.c */
-check_function check_certificate_ended, check_certificate_ends, check_device, check_device_boot,
+check_function check_certificate_expired, check_certificate_expiry, check_device, check_device_boot,
     check_arbiter, check_neighbours;
 void say_how_to_enrol(const struct facts *facts, struct finding *f);
 /* checks_certificates.c */
@@ -61,9 +61,9 @@ check_function check_node_store, check_arbiter_store, check_arbiter_access, chec
     check_clock_offset;
 /* checks_arbiter.c */
 check_function check_arbiter_boot, check_arbiter_daemon, check_clusters_vanished, check_clusters_without_vote,
-    check_clusters_split, check_clusters_partly, check_arbiter_etcd, check_arbiter_group;
+    check_clusters_split, check_clusters_degraded, check_arbiter_etcd, check_arbiter_group;
 /* checks_network.c */
-check_function check_half_deaf, check_link_unstable, check_loss, check_latency, check_packet_size,
+check_function check_link_one_way, check_link_unstable, check_loss, check_latency, check_packet_size,
     check_shared_interface, check_arbiter_network;
 /* checks_notify.c */
 check_function check_notify_sender, check_notify_failing, check_notify_ignored;

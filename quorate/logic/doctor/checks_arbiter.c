@@ -162,7 +162,7 @@ bool check_clusters_split(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_clusters_partly(const struct facts *facts, struct finding *f)
+bool check_clusters_degraded(const struct facts *facts, struct finding *f)
 {
     struct words name = words_name(f->subject.name), absent = served_absent(f->subject.cluster);
 

@@ -57,7 +57,7 @@ void say_how_to_enrol(const struct facts *facts, struct finding *f)
  * Reports that this node's certificate has expired. The finding shows today's date, because the real cause
  * may be a clock that is ahead.
  */
-bool check_certificate_ended(const struct facts *facts, struct finding *f)
+bool check_certificate_expired(const struct facts *facts, struct finding *f)
 {
     if (!has_expired(facts))
         return false;
@@ -75,7 +75,7 @@ bool check_certificate_ended(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_certificate_ends(const struct facts *facts, struct finding *f)
+bool check_certificate_expiry(const struct facts *facts, struct finding *f)
 {
     int64_t left_s = facts->certificate.not_after - facts->now;
 
@@ -265,8 +265,8 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (device->state != SOURCE_ANSWERS || device->connected)
         return false;
     /*
-     * Report nothing if another check names the cause: check_certificate_ended() for an expired certificate,
-     * or check_clock_behind() if upstream's device finds it not yet valid.
+     * Report nothing if another check names the cause: check_certificate_expired() for an expired
+     * certificate, or check_clock_behind() if upstream's device finds it not yet valid.
      */
     if (may_be_certificate && (has_expired(facts) || (!facts->device.is_ours && uses_certificate(facts) &&
                                                       facts->now < facts->certificate.not_before)))

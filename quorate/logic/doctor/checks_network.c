@@ -14,13 +14,13 @@
 #define UNMEASURED_MTU 576
 #define HEADERS_MAX 200 /* the bytes that IP, UDP, libknet and encryption add to a packet */
 
-bool check_half_deaf(const struct facts *facts, struct finding *f)
+bool check_link_one_way(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node;
 
     (void)facts;
     for (int link = 0; link < FACTS_LINKS_MAX; link++)
-        if (node->links[link].is_half_deaf)
+        if (node->links[link].is_one_way)
             SAY(f->evidence, "%s%s: %s is heard here, but does not hear this node.",
                 f->evidence[0] == '\0' ? "" : " ", words_link(node, link).text, node->name);
     if (f->evidence[0] == '\0')

@@ -51,7 +51,7 @@ bool check_link_down(const struct facts *facts, struct finding *f)
         if (is_left_out(node, link))
             SAY(f->evidence, "%s%s could not be set up; corosync's log says why.", space,
                 words_link(node, link).text);
-        else if (node->links[link].known && !node->links[link].up && !node->links[link].is_half_deaf)
+        else if (node->links[link].known && !node->links[link].up && !node->links[link].is_one_way)
             SAY(f->evidence, "%s%s is down.", space, words_link(node, link).text);
     }
     if (f->evidence[0] == '\0')

@@ -43,7 +43,7 @@ void rescue_add_command(const struct facts *facts, char *text, size_t size)
 static bool is_heard(const struct node_facts *node)
 {
     for (size_t i = 0; i < FACTS_LINKS_MAX; i++)
-        if (node->links[i].known && (node->links[i].up || node->links[i].is_half_deaf))
+        if (node->links[i].known && (node->links[i].up || node->links[i].is_one_way))
             return true;
     return false;
 }

@@ -101,7 +101,7 @@ struct link_facts {
     uint32_t down_count;                 /* how often it has gone down since corosync's start */
     uint64_t pings_heard;                /* pings received from the other node since corosync's start */
     uint64_t pings_sent, pings_answered; /* this node's pings to the other node */
-    bool is_half_deaf;                   /* the link is down, but the other node's pings arrive */
+    bool is_one_way;                     /* the link is down, but the other node's pings arrive */
     uint32_t mtu;                  /* bytes of data that fit into one packet, as libknet has measured it */
     char address[FACTS_TEXT_SIZE]; /* the other node's configured address */
 };

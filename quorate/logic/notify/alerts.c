@@ -53,9 +53,9 @@ static const enum event_kind event_kinds[ALERTS_EVENTS] = {EVENT_QUORUM_LOST, EV
  */
 static const char *family_of(enum check_id check, const char *name)
 {
-    static const enum check_id families[][2] = {{CHECK_CLUSTERS_SPLIT, CHECK_CLUSTERS_PARTLY},
-                                                {CHECK_CLUSTERS_WITHOUT_VOTE, CHECK_CLUSTERS_PARTLY},
-                                                {CHECK_CLUSTERS_VANISHED, CHECK_CLUSTERS_PARTLY},
+    static const enum check_id families[][2] = {{CHECK_CLUSTERS_SPLIT, CHECK_CLUSTERS_DEGRADED},
+                                                {CHECK_CLUSTERS_WITHOUT_VOTE, CHECK_CLUSTERS_DEGRADED},
+                                                {CHECK_CLUSTERS_VANISHED, CHECK_CLUSTERS_DEGRADED},
                                                 {CHECK_COROSYNC, CHECK_NO_QUORUM},
                                                 {CHECK_DEVICE, CHECK_ARBITER},
                                                 {CHECK_NO_RESERVE, CHECK_ARBITER}};

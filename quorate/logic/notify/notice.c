@@ -77,7 +77,7 @@ struct words notice_title(const struct alert *alert, const char *host)
         const char *format; /* %s is the subject */
     } ends[] = {{CHECK_ARBITER, "The arbiter is back"},
                 {CHECK_ARBITER_DAEMON, "The arbiter is back"},
-                {CHECK_CLUSTERS_PARTLY, "All nodes of %s have the vote again"},
+                {CHECK_CLUSTERS_DEGRADED, "All nodes of %s have the vote again"},
                 {CHECK_CLUSTERS_SPLIT, "Cluster %s is no longer split"},
                 {CHECK_CLUSTERS_VANISHED, "Cluster %s is connected again"},
                 {CHECK_CLUSTERS_WITHOUT_VOTE, "Cluster %s has the vote again"},

@@ -156,7 +156,7 @@ static void put_ring(const struct ring_facts *ring, struct q_buf *out)
     put_counter(out, "quorate_tokens_lost_total", "How often the token was lost", ring->tokens_lost);
     put_counter(out, "quorate_messages_total", "Messages that this node has sent to the others",
                 ring->messages);
-    put_counter(out, "quorate_messages_sent_again_total", "How often messages had to be sent again",
+    put_counter(out, "quorate_messages_retransmitted_total", "How often messages had to be sent again",
                 ring->sent_again);
 }
 

@@ -172,7 +172,7 @@ class Arbiter:
         on."""
 
         def known():
-            return json.loads(self.tool("-s", "--format=json").out)["quarantine_until"] is None
+            return json.loads(self.tool("-s", "--format=json").out)["grace_period_until"] is None
 
         if self.flavour == "ours":
             wait_for("the end of the startup grace period after the arbiter's start", known, KNOWN_S)

@@ -377,11 +377,11 @@ TEST(each_cluster_has_its_own_grace_period)
     driver_preinit(&d, 5, "another");
     driver_init_message(&d, 5, 1, FF);
     assert_int_equal(arbiter_grace_period_end_ms(d.arbiter, driver_cluster(&d)), start_ms + 19000);
-    assert_int_equal(arbiter_quarantine_end_ms(d.arbiter), start_ms + 271000);
+    assert_int_equal(arbiter_last_grace_period_end_ms(d.arbiter), start_ms + 271000);
     driver_disconnect(&d, 5, ARBITER_GONE_CLOSE_NOTIFY);
-    assert_int_equal(arbiter_quarantine_end_ms(d.arbiter), start_ms + 19000);
+    assert_int_equal(arbiter_last_grace_period_end_ms(d.arbiter), start_ms + 19000);
     pass_alive(19000, "2");
-    assert_int_equal(arbiter_quarantine_end_ms(d.arbiter), 0);
+    assert_int_equal(arbiter_last_grace_period_end_ms(d.arbiter), 0);
 }
 
 TEST(incomplete_lms_cluster_waits_for_the_grace_period)

@@ -122,7 +122,7 @@ TEST(findings_caused_by_another_finding_are_suppressed)
 {
     cluster(2, 2, GONE);
     facts.certificate.not_after = NOW - 1;
-    assert_says(found("certificate_ended")->what, "0 days", false);
+    assert_says(found("certificate_expired")->what, "0 days", false);
     assert_null(found("arbiter"));
     assert_int_equal(findings.problems, 1);
 

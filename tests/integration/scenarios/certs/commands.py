@@ -283,7 +283,7 @@ def test_certs_lifetimes_and_list__show_who_has_a_certificate_until_when(lab):
         hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", name, "--days", days)
     listed = json.loads(hands.qnetd("ours", "--list", "--format=json").out)
     assert [(one["role"], one["name"]) for one in listed] == [
-        ("authority", "QNet CA"),
+        ("ca", "QNet CA"),
         ("arbiter", "Qnetd Server"),
         ("cluster", "alpha"),
         ("cluster", "beta"),

@@ -65,12 +65,12 @@ def _issuers(hands):
     """{node: roles of the CAs that signed its certificates, the current one last}, by fingerprint, because both
     CAs have the same name."""
     listed = json.loads(hands.qnetd("ours", "--list", "--format=json").out)
-    roles = {one["sha256"]: one["role"] for one in listed if one["role"] in ("authority", "former")}
+    roles = {one["sha256"]: one["role"] for one in listed if one["role"] in ("ca", "former_ca")}
     found = {}
     for one in listed:
         if one["role"] in ("cluster", "dropped"):
             found.setdefault(one["node"], []).append(roles.get(one["issuer_sha256"]))
-    return {node: sorted(issuers, key=lambda role: role == "authority") for node, issuers in found.items()}
+    return {node: sorted(issuers, key=lambda role: role == "ca") for node, issuers in found.items()}
 
 
 @pytest.mark.ci
@@ -99,14 +99,14 @@ def test_certs_roll_over__change_of_ca_costs_no_vote(lab):
     arbiter.trust_by_hand(guest)
     arbiter.refused("--roll-over", "finish", words=["g1"], not_words=["n1", "n2"])
     assert _issuers(enrolment.hands) == {
-        "n1": ["former", "authority"],
-        "n2": ["former", "authority"],
-        "g1": ["former"],
+        "n1": ["former_ca", "ca"],
+        "n2": ["former_ca", "ca"],
+        "g1": ["former_ca"],
     }, "who has signed the nodes' certificates"
     arbiter.done("--roll-over", "finish", "--force")
     assert _issuers(enrolment.hands) == {
-        "n1": [None, "authority"],
-        "n2": [None, "authority"],
+        "n1": [None, "ca"],
+        "n2": [None, "ca"],
         "g1": [None],
     }, "in the end"
     cluster.check_quorate_since([1, 2], start)

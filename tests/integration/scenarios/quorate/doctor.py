@@ -69,11 +69,11 @@ def _files(lab, node):
     follow(node, wait_first(node, "key_file", "chmod 400 /etc/corosync/authkey"), "chmod")
     wait_names(node, [])
     env = {"LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)), "ASAN_OPTIONS": "verify_asan_link_order=0"}
-    wait_first(node, "certificate_ended", "--renew", env={**env, "CLOCK_SHIFT_S": str(120 * 365 * _DAY_S)})
+    wait_first(node, "certificate_expired", "--renew", env={**env, "CLOCK_SHIFT_S": str(120 * 365 * _DAY_S)})
     ends_s = int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', quorate(node, "metrics").out)[1])
     wait_first(
         node,
-        "certificate_ends",
+        "certificate_expiry",
         "expires in 9 days",
         env={**env, "CLOCK_SHIFT_S": str(ends_s - int(time.time()) - 19 * _DAY_S // 2)},
     )
@@ -136,7 +136,7 @@ def test_doctor_two_node_left__finds_the_node_with_the_old_setting(lab):
     cluster.wait_quorate([1, 2])
     wait_first(two, "two_node_with_device", "Copy corosync.conf from n1")
     wait_first(one, "neighbour_device", "does not set two_node")
-    wait_first(lab.the_arbiter, "clusters_partly", "alpha: node 2 is not connected")
+    wait_first(lab.the_arbiter, "clusters_degraded", "alpha: node 2 is not connected")
     lab.the_arbiter.stop()
     follow(
         lab.the_arbiter,

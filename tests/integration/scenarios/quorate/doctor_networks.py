@@ -93,7 +93,7 @@ def test_doctor_unstable_link__is_reported_until_the_counters_are_reset(lab):
             "the link to be up again", lambda: "link_down" not in [found["name"] for found in findings(one)], _KEPT_S
         )
     cluster.nodes[2].host.run(["/usr/sbin/iptables", "-A", "INPUT", "-i", "lan", "-j", "DROP"], ok=True)
-    wait_first(one, "half_deaf", "n2 is heard here, but does not hear this node")
+    wait_first(one, "link_one_way", "n2 is heard here, but does not hear this node")
     cluster.nodes[2].host.run(["/usr/sbin/iptables", "-F"], ok=True)
     follow(one, wait_first(one, "link_unstable", "Link 0 to n2 (10.1.0.2) went down "), "corosync-cmapctl")
     wait_gone(one, "link_unstable")

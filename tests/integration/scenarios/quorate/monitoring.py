@@ -167,7 +167,7 @@ def test_metrics_and_alerts__promtool_accepts_the_metrics_and_the_rules_fire(lab
     lab.wires.unplug("lan", "n2")
     cluster.wait_quorate([], not_quorate=[1])
     wait_for("the device to notice", lambda: _metrics(one)["quorate_device_connected"] == "0", _NOTICED_S)
-    wait_finding(lab.the_arbiter, "clusters_partly")
+    wait_finding(lab.the_arbiter, "clusters_degraded")
     prometheus.scrape()
     for facts, *_ in _CASES:
         prometheus.scrape_case(facts)

@@ -107,7 +107,7 @@ def test_remedy_certificate_expires__printed_command_renews_it(lab):
     enrolment.start_cluster()
     one = enrolment.hands.cluster.nodes[1]
     before = enrolment.fingerprint(one.host)
-    found = wait_finding(one, "certificate_ends", env=shifted(lab, _valid_s(one) - 9 * 86400))
+    found = wait_finding(one, "certificate_expiry", env=shifted(lab, _valid_s(one) - 9 * 86400))
     follow(one, found, "corosync-qdevice-net-certutil")
     assert enrolment.fingerprint(one.host) != before, "the node has a new certificate"
 
@@ -130,7 +130,7 @@ def test_remedy_wrong_clock__doctor_advises_no_new_certificate(lab):
     cluster = lab.cluster()
     one = cluster.nodes[1]
     cluster.block_arbiter(2)
-    for shift_s, name in ((120 * _YEAR_S, "certificate_ended"), (-2 * _YEAR_S, "clock_behind")):
+    for shift_s, name in ((120 * _YEAR_S, "certificate_expired"), (-2 * _YEAR_S, "clock_behind")):
         found = wait_finding(one, name, env=shifted(lab, shift_s))
         assert "clock" in found["what"], str(found)
         assert re.match("(If that date is wrong, s|S)et the clock", found["remedy"]), str(found)
