@@ -12,7 +12,7 @@ import re
 
 import pytest
 
-from build_info import SANITIZED
+from build_info import SANITIZED, SRC
 from lab import isolate, runner
 from lab.one_host import BIN, ROOTS, WORK, run, sandboxed
 
@@ -20,6 +20,7 @@ Path = pathlib.Path
 DATA = Path("/var/lib/home/data")
 OPTIONS = Path("/etc/default/corosync-qnetd")
 BACKUP = WORK / "a-14:30.backup"
+SAMPLE = (SRC / "tests/samples/0.1.0/backup").read_text()
 UNIT = "corosync-qnetd"
 PRELOAD = {}
 """For each library of the lab, what to put before a command."""
@@ -127,6 +128,20 @@ def add_unit():
 
 def unit_state():
     return [run("systemctl", verb, UNIT, status=None) == 0 for verb in ("is-active", "is-enabled")]
+
+
+@pytest.mark.ci
+@sandboxed
+def test_backup_of_0_1_0_is_restored():
+    layout = Layout("pem").install()
+    backup = json.loads(SAMPLE)
+    backup["keys"] = {key: (layout.store / name).read_text() for key, name in backup["keys"].items()}
+    BACKUP.write_text(json.dumps(backup))
+    keys = layout.contents()["keys"]
+    wipe()
+    assert "the backup of old-arbiter from 2026-12-3" in layout.restore("--yes")
+    assert (layout.store / "ca.pem").exists(), "the backup asks for PEM files"
+    assert layout.contents() == {"files": backup["files"], "keys": keys, "options": backup["options"]}
 
 
 @sandboxed

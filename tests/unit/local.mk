@@ -6,6 +6,7 @@
 check_LIBRARIES = libunit.a
 libunit_a_SOURCES = tests/unit/support/unit.c
 
+SAMPLES_FLAGS = $(AM_CPPFLAGS) -DSAMPLES='"$(abs_top_srcdir)/tests/samples"'
 WIRE_TEXT = tests/unit/support/wire_text.c
 TLS_TEST_SOURCES = tests/unit/support/certs.c tests/unit/support/tls_pair.c
 

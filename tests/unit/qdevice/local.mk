@@ -35,3 +35,4 @@ tests_unit_qdevice_test_agent_vote_SOURCES = tests/unit/qdevice/test_agent_vote.
 tests_unit_qdevice_test_confirm_off_SOURCES = tests/unit/qdevice/test_confirm_off.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_election_SOURCES = tests/unit/qdevice/test_election.c tests/unit/qdevice/agent_driver.c \
 	tests/unit/qdevice/agent_pair.c
+tests_unit_qdevice_test_state_file_CPPFLAGS = $(SAMPLES_FLAGS)

@@ -63,6 +63,8 @@ static void expect_example(void)
     assert_int_equal(event.u.restored.stored.agreement.id, example.agreement.id);
     assert_int_equal(event.u.restored.stored.agreement.seconds, example.agreement.seconds);
     assert_int_equal(event.u.restored.stored.promise, example.promise);
+    assert_int_equal(event.u.restored.stored.promised_to, example.promised_to);
+    assert_int_equal(event.u.restored.stored.agreement.common_s, example.agreement.common_s);
     assert_int_equal(event.u.restored.stored.lease_number, example.lease_number);
     assert_true(wire_numbers_equal(&event.u.restored.stored.ended, &example.ended));
 }
@@ -75,6 +77,12 @@ TEST(missing_file_reads_as_empty_and_stored_state_is_read_back)
     assert_false(event.u.restored.damaged);
     assert_int_equal(event.u.restored.stored.agreement.id, 0);
     assert_true(store());
+    expect_example();
+}
+
+TEST(state_of_0_1_0_loads)
+{
+    file.directory = SAMPLES "/0.1.0";
     expect_example();
 }
 

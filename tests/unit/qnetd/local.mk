@@ -2,6 +2,7 @@
 # The unit tests of qnetd/. tests/unit/local.mk says how to add one.
 
 qnetd_tests = \
+	tests/unit/qnetd/test_arbiter_samples \
 	tests/unit/qnetd/test_connection_table \
 	tests/unit/qnetd/test_defects \
 	tests/unit/qnetd/test_delivery \
@@ -35,6 +36,7 @@ $(qnetd_tests): $(filter %.a,$(qnetd_test_libs))
 
 SPLIT = tests/unit/qnetd/split.c
 ARBITER_DRIVER = tests/unit/qnetd/arbiter_driver.c
+tests_unit_qnetd_test_arbiter_samples_CPPFLAGS = $(SAMPLES_FLAGS)
 tests_unit_qnetd_test_defects_SOURCES = tests/unit/qnetd/test_defects.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_delivery_SOURCES = tests/unit/qnetd/test_delivery.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_extended_SOURCES = tests/unit/qnetd/test_extended.c $(ARBITER_DRIVER)

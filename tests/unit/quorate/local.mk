@@ -9,6 +9,7 @@ quorate_tests = \
 	tests/unit/quorate/test_outlook \
 	tests/unit/quorate/test_queue \
 	tests/unit/quorate/test_quorate \
+	tests/unit/quorate/test_quorate_samples \
 	tests/unit/quorate/test_redact \
 	tests/unit/quorate/test_rollout \
 	tests/unit/quorate/test_sbd \
@@ -24,3 +25,6 @@ tests_unit_quorate_test_sbd_CPPFLAGS = $(AM_CPPFLAGS) -DSOURCE_DIR='"$(abs_top_s
 tests_unit_quorate_test_queue_SOURCES = tests/unit/quorate/test_queue.c quorate/notify/notice_file.c \
 	quorate/notify/queue.c
 tests_unit_quorate_test_queue_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync
+tests_unit_quorate_test_quorate_samples_SOURCES = tests/unit/quorate/test_quorate_samples.c \
+	quorate/notify/notice_file.c
+tests_unit_quorate_test_quorate_samples_CPPFLAGS = $(SAMPLES_FLAGS)
