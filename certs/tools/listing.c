@@ -209,8 +209,8 @@ void listing_add_invitation(struct listing *listing, const struct invitation *in
 
 bool listing_end(struct listing *listing)
 {
-    if (listing->array != NULL)
-        (void)q_json_print(listing->array, JSON_INDENT(2));
+    bool is_complete = listing->array == NULL || q_json_print(listing->array, JSON_INDENT(2));
+
     listing->array = NULL;
-    return fflush(stdout) == 0 && !ferror(stdout);
+    return is_complete && fflush(stdout) == 0 && !ferror(stdout);
 }

@@ -33,7 +33,7 @@ void listing_add(struct listing *listing, const char *role, X509 *cert);
 /* Lists an invitation, with its cluster, node and state. Call it after all certificates have been added. */
 void listing_add_invitation(struct listing *listing, const struct invitation *invitation);
 
-/* Completes and flushes the listing. Returns false if writing to standard output has failed. */
+/* Completes and flushes the listing. Returns false if it could not be printed in full. */
 bool listing_end(struct listing *listing);
 
 #endif

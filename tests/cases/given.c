@@ -130,7 +130,6 @@ static const struct field fields[] = {
     FACT(tested.ahead_s), FACT(store.contents.is_unsuitable),
 
     FACT(arbiter.is_ours), FACT(arbiter.was_stopped), FACT(arbiter.address), FACT(arbiter.port),
-    FACT(arbiter.is_ours),
     FACT(arbiter.state), FACT(arbiter.has_data_dir), FACT(arbiter.lacks_user), FACT(arbiter.unreadable),
     FACT(arbiter.not_after), FACT(arbiter.unit.starts_at_boot), FACT(arbiter.etcd_problem),
     FACT(arbiter.group_warning), FACT(arbiter.store.contents.problem), FACT(arbiter.store.contents.not_after),
