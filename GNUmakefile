@@ -78,6 +78,7 @@ make quick              formatting, lint, unit tests, cases, traces, fuzz corpor
 sudo make check         also the simulator and real clusters (under four minutes)
 sudo make check-all     all scenarios, and the sanitizers (an hour)
 sudo make soak NAME=... one of the long tests; without NAME, list them
+sudo make release-check the release gate, which resumes if it is interrupted (hours)
 sudo make coverage      the lines that the tests reach, by directory
 sudo make bench         compare our programs with upstream's
 make clean              remove all builds
@@ -226,6 +227,10 @@ check-packages: packages
 	@$(PYTEST) tests/packages/test_host_untouched.py tests/packages/test_debs.py
 
 include tests/soaks.mk
+
+.PHONY: release-check
+release-check: namespaces
+	@.ci/release-check
 
 coverage: namespaces
 	@.ci/packages build test daemons coverage

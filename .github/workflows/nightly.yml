@@ -24,6 +24,9 @@ jobs:
           - make soak NAME=halves
           - make soak NAME=stale
           - make soak NAME=model
+          - make soak NAME=mutants
+          - make soak NAME=fuzz MINUTES=4
+          - make soak NAME=truth
           - make soak NAME=static ARCHS=amd64
           - make soak NAME=image
           - make soak NAME=debian
