@@ -131,8 +131,8 @@ static uint64_t replicas_of(const struct cluster *cluster, const struct guest *g
 }
 
 /*
- * Notes which nodes can reach a disk. `disk` is "STORAGE:VOLUME,OPTION=VALUE,...", or has a path or "none" in
- * place of the volume.
+ * Removes the nodes that cannot reach this disk from guest->has_disks, or sets guest->doubt if that is
+ * uncertain. `disk` is "STORAGE:VOLUME", a path or "none", followed by ",OPTION=VALUE,...".
  */
 static void apply_disk(const struct cluster *cluster, const char *disk, struct guest *guest)
 {

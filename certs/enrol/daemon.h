@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sends requests to the arbiter on this host, over its control socket. Enrolment and the commands that manage
- * certificates use it to learn where the arbiter listens, and which nodes are connected. The calls block.
+ * Sends requests to the arbiter on this host over its control socket, for enrolment and for quorate's
+ * commands. The calls block.
  */
 #ifndef QUORATE_CERTS_ENROL_DAEMON_H
 #define QUORATE_CERTS_ENROL_DAEMON_H

@@ -87,7 +87,10 @@ static enum q_err say(struct connect_test *p, const struct wire_message *message
     return Q_OK;
 }
 
-/* Receives the next message. Q_ERR_AGAIN: timeout. Q_ERR_CLOSED: disconnected. Q_ERR_INVALID: malformed. */
+/*
+ * Receives the next message. Returns Q_ERR_AGAIN on a timeout, Q_ERR_CLOSED if the arbiter disconnects, and
+ * Q_ERR_INVALID for a malformed message or a TLS error. Other errors are local.
+ */
 static enum q_err hear(struct connect_test *p, uint64_t until_ms, struct wire_message *message)
 {
     struct wire_frame_message frame;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A daemon's conditions: its lasting problems, each with a code, a sentence and a start time. A condition is
- * logged when it begins and when it ends, however often it is reported in between. The daemon publishes its
- * conditions, and quorate shows each as a finding, whether or not it knows the code.
+ * logged when it begins, when it ends, and for its first few changes of text. A repeated text is not logged
+ * again. The daemon publishes its conditions, and quorate shows each as a finding, whether or not it knows
+ * the code.
  *
  * Use a condition for whatever an administrator has to fix, and log_line() for one-off events. Like the log,
  * the list belongs to the process, and is for shell code in the main thread.

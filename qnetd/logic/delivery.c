@@ -217,7 +217,7 @@ static void remember_grant(struct cluster *cluster, uint64_t now_ms)
             cluster->granted.is_exclusive = false; /* the ACK goes out before this grant has fully ended */
 }
 
-/* Sends ACK to the winners. Call it once they need not wait for other grants, or for the record. */
+/* Sends ACK to the winners. The caller has finished waiting for other grants and for the record. */
 static void release(struct arbiter *a, struct cluster *cluster)
 {
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);

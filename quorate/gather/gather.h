@@ -85,8 +85,8 @@ void gather_arbiter(struct facts *facts);
 void gather_arbiter_history(struct facts *facts);
 
 /*
- * Renews the probe's forecast if `depth` needs it. Without `may_wait`, a routine renewal runs in the
- * background.
+ * Renews the probe's forecast of which services could fail over. It does nothing below GATHER_HOST. At that
+ * depth it waits for the result only if `may_wait` is set; at greater depths it waits even without that.
  */
 void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait);
 

@@ -16,7 +16,7 @@
 struct phase_limits {
     unsigned connect_s; /* the time for all devices to get their ACK */
     unsigned echo_s;    /* length of an echo phase */
-    unsigned split_s;   /* the time limit of a "split" or "storm" phase */
+    unsigned split_s;   /* the time limit of a "split" phase, and of each split or merge in a "storm" */
 };
 
 /*

@@ -62,7 +62,7 @@ struct agent_model_vote {
     uint64_t done;     /* the latest cast that the voter has completed */
 };
 
-/* The newest VOTE_INFO, if it is still to be confirmed. */
+/* The arbiter's newest VOTE_INFO. `due` is set while the agent still has to confirm it. */
 struct agent_model_confirmation {
     bool due;
     bool nack;

@@ -57,7 +57,7 @@ struct votequorum_view {
     uint32_t quorum;       /* the quorum before this decision */
     bool waiting;          /* the node is waiting because of wait_for_all */
     bool master_wins;      /* as last set by this node's device */
-    /* With allow_downscale, the quorum is computed from at least this many expected votes. */
+    /* With allow_downscale, a recount that may lower the quorum uses at least this many expected votes. */
     uint32_t expected_votes_barrier;
     /* The lowest and highest node IDs in `quorate_with`, or 0 if it is empty. */
     uint32_t lowest_node_id;

@@ -45,7 +45,7 @@ enum assumption {
     ASSUME_LATE_NOTICE = 1 << 12,    /* the arbiter notices a crash later than the other nodes do */
     ASSUME_DEVICE_HANGS = 1 << 13,   /* this node's silent device is hung, and not merely slow */
     ASSUME_NOT_DOWNSCALED = 1 << 14, /* allow_downscale has not lowered the quorum on the other nodes */
-    ASSUME_LEASE_EXCLUDES = 1 << 15, /* an absent node's extended lease holds up the winners */
+    ASSUME_LEASE_EXCLUDES = 1 << 15, /* the winners must wait for an absent node's extended lease to end */
 };
 
 /* Returns the assumptions that can affect this failure and that the facts neither prove nor rule out. */

@@ -212,7 +212,7 @@ TEST(node_already_declared_failed_is_not_waited_for_again)
     assert_int_equal(message.u.commit.member_count, 2);
 }
 
-TEST(failed_node_is_waited_for_again_once_it_has_been_heard)
+TEST(new_ring_waits_for_a_previously_failed_node_that_sends_a_join)
 {
     be_the_captured_node();
     give_up_2_and_3();

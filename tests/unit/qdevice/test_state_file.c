@@ -80,7 +80,7 @@ TEST(missing_file_reads_as_empty_and_stored_state_is_read_back)
     expect_example();
 }
 
-TEST(state_of_0_1_0_loads)
+TEST(state_file_from_version_0_1_0_still_loads)
 {
     file.directory = SAMPLES "/0.1.0";
     expect_example();

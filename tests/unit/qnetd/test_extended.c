@@ -490,7 +490,7 @@ TEST(extended_lease_holder_gets_the_vote_at_once_after_an_arbiter_reboot)
 }
 
 /* With several arbiters, the claim in an INIT may be older than the other node's lease. */
-TEST(sole_holder_claim_overrides_a_recorded_lease_only_after_a_membership_report)
+TEST(node_claiming_the_vote_overrides_its_peers_lease_only_after_reporting_its_ring)
 {
     together();
     leave_2_alone();

@@ -442,7 +442,7 @@ static void start_without_records_and_have_all_report(enum wire_algorithm algori
  * Once all nodes have reported, every vote is known. If a node then disconnects, the arbiter waits only for
  * that node's lease.
  */
-TEST(grace_period_does_not_resume_when_a_known_node_disconnects)
+TEST(disconnect_after_all_nodes_have_reported_does_not_resume_the_grace_period)
 {
     static const enum wire_algorithm algorithms[] = {FF, LMS};
 
