@@ -86,7 +86,11 @@ uint64_t cmap_value_unsigned(const struct cmap_value *value)
 
     assert(cmap_type_is_integer(value->type) && size == cmap_type_size(value->type));
     memcpy(&number, value->bytes, size);
-    return size == 1 ? number.u8 : size == 2 ? number.u16 : size == 4 ? number.u32 : number.u64;
+    if (size == 1)
+        return number.u8;
+    if (size == 2)
+        return number.u16;
+    return size == 4 ? number.u32 : number.u64;
 }
 
 int64_t cmap_value_signed(const struct cmap_value *value)

@@ -223,7 +223,10 @@ static void list_words(const char *const *words, char *text, size_t size)
 
     text[0] = '\0';
     for (size_t i = 0; words[i] != NULL && length < size; i++) {
-        const char *glue = i == 0 ? "" : words[i + 1] == NULL ? " or " : ", ";
+        const char *glue = words[i + 1] == NULL ? " or " : ", ";
+
+        if (i == 0)
+            glue = "";
         length += (size_t)snprintf(text + length, size - length, "%s%s", glue, words[i]);
     }
 }

@@ -203,9 +203,9 @@ void config_set_link_defaults(struct config_reading *r)
         if (!l->exists)
             continue;
         port = (uint16_t)number_or(r, link, "mcastport", CMAP_U16, 0);
-        l->port = port != 0   ? port
-                  : !has_port ? 0
-                              : (uint16_t)(CORE_PORT_DEFAULT + (l->is_broadcast ? 2 * link : link));
+        if (port == 0 && has_port)
+            port = (uint16_t)(CORE_PORT_DEFAULT + (l->is_broadcast ? 2 * link : link));
+        l->port = port;
         l->ttl = (uint8_t)number_or(r, link, "ttl", CMAP_U8, 1);
         set_multicast_default(r, link);
         set_knet_defaults(r, link);

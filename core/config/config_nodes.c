@@ -123,8 +123,11 @@ void config_read_nodes(struct config_reading *r)
  */
 static bool matches(const char *text, const char *name, size_t length, bool cut_text)
 {
-    size_t text_length = text == NULL ? 0 : cut_text ? strcspn(text, ".") : strlen(text);
+    size_t text_length;
 
+    if (text == NULL)
+        return false;
+    text_length = cut_text ? strcspn(text, ".") : strlen(text);
     return text_length > 0 && text_length == length && memcmp(text, name, length) == 0;
 }
 

@@ -65,8 +65,9 @@ const struct conf_address *config_resolve(struct config_reading *r, const char *
     const struct conf_fact *fact = conf_facts_ask(r->facts, CONF_FACT_ADDRESSES, text);
     enum core_ip_version version = r->config->ip_version;
     int first = version == CORE_IPV4 || version == CORE_IPV4_6 ? 4 : 6;
-    int second = version == CORE_IPV4_6 ? 6 : version == CORE_IPV6_4 ? 4 : 0;
-    const int families[] = {first, second};
+    int second = first == 4 ? 6 : 4;
+    bool allows_both = version == CORE_IPV4_6 || version == CORE_IPV6_4;
+    const int families[] = {first, allows_both ? second : 0};
 
     *is_wanted = fact == NULL;
     if (fact == NULL)
@@ -170,8 +171,12 @@ static void read_crypto(struct config_reading *r)
     const char *hash = config_text(r, "totem.crypto_hash");
 
     config->crypto_model = model != NULL ? model : "nss";
-    config->crypto_cipher = cipher != NULL ? cipher : secauth ? "aes256" : "none";
-    config->crypto_hash = hash != NULL ? hash : secauth ? "sha256" : "none";
+    config->crypto_cipher = secauth ? "aes256" : "none";
+    config->crypto_hash = secauth ? "sha256" : "none";
+    if (cipher != NULL)
+        config->crypto_cipher = cipher;
+    if (hash != NULL)
+        config->crypto_hash = hash;
     if (strcmp(config->crypto_hash, "none") != 0)
         read_key(r);
     else if (strcmp(config->crypto_cipher, "none") != 0)
@@ -187,9 +192,12 @@ static void read_link_mode(struct config_reading *r)
 
     if (mode != NULL && strlen(mode) > LINK_MODE_LENGTH_MAX)
         config_fail_word(r, CONF_STAGE_READ, "totem.link_mode", mode, "use passive, active or rr");
-    r->config->link_mode = is_word(mode, "active") ? CORE_LINK_ACTIVE
-                           : is_word(mode, "rr")   ? CORE_LINK_RR
-                                                   : CORE_LINK_PASSIVE;
+    if (is_word(mode, "active"))
+        r->config->link_mode = CORE_LINK_ACTIVE;
+    else if (is_word(mode, "rr"))
+        r->config->link_mode = CORE_LINK_RR;
+    else
+        r->config->link_mode = CORE_LINK_PASSIVE;
 }
 
 static void read_ip_dscp(struct config_reading *r)
@@ -207,11 +215,14 @@ static void read_ip_version(struct config_reading *r)
 
     if (text == NULL)
         r->config->ip_version = r->config->transport == CORE_TRANSPORT_UDP ? CORE_IPV4 : CORE_IPV6_4;
+    else if (strcmp(text, "ipv4") == 0)
+        r->config->ip_version = CORE_IPV4;
+    else if (strcmp(text, "ipv6") == 0)
+        r->config->ip_version = CORE_IPV6;
+    else if (strcmp(text, "ipv4-6") == 0)
+        r->config->ip_version = CORE_IPV4_6;
     else
-        r->config->ip_version = strcmp(text, "ipv4") == 0     ? CORE_IPV4
-                                : strcmp(text, "ipv6") == 0   ? CORE_IPV6
-                                : strcmp(text, "ipv4-6") == 0 ? CORE_IPV4_6
-                                                              : CORE_IPV6_4;
+        r->config->ip_version = CORE_IPV6_4;
 }
 
 /*
@@ -258,9 +269,12 @@ static void read_system(struct config_reading *r)
     system->allow_knet_handle_fallback =
         is_word(cmap_store_text(r->keys, "system.allow_knet_handle_fallback"), "yes");
     system->priority = config_text(r, "system.priority");
-    system->move_to_root_cgroup = is_word(cgroup, "yes")  ? CORE_CGROUP_YES
-                                  : is_word(cgroup, "no") ? CORE_CGROUP_NO
-                                                          : CORE_CGROUP_AUTO;
+    if (is_word(cgroup, "yes"))
+        system->move_to_root_cgroup = CORE_CGROUP_YES;
+    else if (is_word(cgroup, "no"))
+        system->move_to_root_cgroup = CORE_CGROUP_NO;
+    else
+        system->move_to_root_cgroup = CORE_CGROUP_AUTO;
     if (state_dir == NULL)
         state_dir = config_keep(r, r->facts->state_dir != NULL ? r->facts->state_dir : STATE_DIR_DEFAULT);
     system->state_dir = state_dir != NULL ? state_dir : STATE_DIR_DEFAULT;

@@ -64,7 +64,9 @@ static int threshold(bool is_on, int priority, enum core_debug debug)
 {
     if (!is_on)
         return -1;
-    return debug == CORE_DEBUG_TRACE ? LOG_PRIORITY_TRACE : debug == CORE_DEBUG_ON ? LOG_DEBUG : priority;
+    if (debug == CORE_DEBUG_TRACE)
+        return LOG_PRIORITY_TRACE;
+    return debug == CORE_DEBUG_ON ? LOG_DEBUG : priority;
 }
 
 static const struct core_log_target *target_of(const struct core_logging *settings, const char *subsystem)

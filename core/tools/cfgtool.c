@@ -157,12 +157,10 @@ static void print_link(const struct cfgtool *connection, const struct nodes *nod
         const struct corosync_cfg_node_status_v1 *node = &nodes->status[i];
         const struct corosync_knet_link_status_v1 *status = &node->link_status[link];
         bool local = node->nodeid == connection->own_id;
+        const char *state = status->connected ? "connected" : "disconnected";
 
         if (!brief)
-            printf("\t\tnodeid: %10u:\t%s\n", node->nodeid,
-                   local               ? "localhost"
-                   : status->connected ? "connected"
-                                       : "disconnected");
+            printf("\t\tnodeid: %10u:\t%s\n", node->nodeid, local ? "localhost" : state);
         else if (local)
             printf("n");
         else

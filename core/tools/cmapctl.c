@@ -263,11 +263,18 @@ static int get(cmap_handle_t map, const struct cmapctl_options *options, char **
 
 /* ---- following ---- */
 
+static const char *change_name(int32_t event)
+{
+    if (event == CMAP_TRACK_ADD)
+        return "create";
+    return event == CMAP_TRACK_DELETE ? "delete" : "modify";
+}
+
 static void on_change(cmap_handle_t map, cmap_track_handle_t tracker, int32_t event, const char *key,
                       struct cmap_notify_value new_value, struct cmap_notify_value old_value, void *context)
 {
     const struct cmapctl_options *options = context;
-    const char *word = event == CMAP_TRACK_ADD ? "create" : event == CMAP_TRACK_DELETE ? "delete" : "modify";
+    const char *word = change_name(event);
     const struct cmap_notify_value *value = event == CMAP_TRACK_DELETE ? &old_value : &new_value;
     json_t *object;
 

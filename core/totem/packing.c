@@ -10,6 +10,14 @@
 
 #define QUEUE_BYTES (4 * TOTEM_MESSAGE_MAX)
 
+/*
+ * Returns the number of a message's next fragment. The numbers wrap around to 1, because 0 ends the message.
+ */
+static uint8_t next_fragment(uint8_t number)
+{
+    return number == UINT8_MAX ? 1 : (uint8_t)(number + 1);
+}
+
 static size_t smaller(size_t a, size_t b)
 {
     return a < b ? a : b;
@@ -97,7 +105,7 @@ void packing_add(struct packing *packing, struct datagram_queue *queue, const st
         packing->sizes[packing->item_count++] = (uint16_t)piece;
         packing->items_size += (uint32_t)piece;
         at += piece;
-        fragment = at == size ? 0 : fragment == UINT8_MAX ? 1 : (uint8_t)(fragment + 1);
+        fragment = at == size ? 0 : next_fragment(fragment);
         if (room(packing) == 0)
             finish_frame(packing, queue, fragment);
     }
@@ -233,7 +241,7 @@ static void push_whole(struct datagram_queue *queue, uint32_t frame_size_max,
     }
     for (size_t at = 0; at < whole.size; at += piece_max) {
         size_t piece = smaller(whole.size - at, piece_max);
-        uint8_t next = at + piece == whole.size ? 0 : number == UINT8_MAX ? 1 : (uint8_t)(number + 1);
+        uint8_t next = at + piece == whole.size ? 0 : next_fragment(number);
 
         push_piece(queue, whole.bytes + at, (uint16_t)piece, number, next);
         number = next;

@@ -87,10 +87,12 @@ bool ip_address_from_sockaddr(const void *sockaddr, struct conf_address *address
 {
     int family = ((const struct sockaddr *)sockaddr)->sa_family;
 
-    *address = (struct conf_address){.family = family == AF_INET ? 4 : family == AF_INET6 ? 6 : 0};
-    if (address->family != 0)
-        memcpy(address->bytes, bytes_of(sockaddr), family == AF_INET ? 4 : 16);
-    return address->family != 0;
+    *address = (struct conf_address){0};
+    if (family != AF_INET && family != AF_INET6)
+        return false;
+    address->family = family == AF_INET ? 4 : 6;
+    memcpy(address->bytes, bytes_of(sockaddr), family == AF_INET ? 4 : 16);
+    return true;
 }
 
 void ip_address_format(struct conf_address *address)

@@ -88,9 +88,12 @@ static bool is_due(struct knet_log *log, const struct knet_log_msg *message, uin
     *count = repeat->count;
     repeat->count = 0;
     repeat->logged_ms = now_ms;
-    repeat->interval_ms = repeat->interval_ms == 0                  ? REPEAT_MS_MIN
-                          : repeat->interval_ms < REPEAT_MS_MAX / 2 ? 2 * repeat->interval_ms
-                                                                    : REPEAT_MS_MAX;
+    if (repeat->interval_ms == 0)
+        repeat->interval_ms = REPEAT_MS_MIN;
+    else if (repeat->interval_ms < REPEAT_MS_MAX / 2)
+        repeat->interval_ms *= 2;
+    else
+        repeat->interval_ms = REPEAT_MS_MAX;
     return true;
 }
 
