@@ -9,7 +9,7 @@ from lab import admin, doctor, pacemaker
 from lab.pacemaker import FENCE_DEVICE, PLAIN, PROMOTABLE, Pacemaker
 from lab.programs import program
 from lab.services import WAIT_S, wait_says
-from lab.wait import pause_ms, wait_for
+from lab.wait import wait_for
 
 _PROBE = "/usr/libexec/quorate-services"
 
@@ -63,7 +63,8 @@ def test_slow_start_is_an_outage_unless_it_is_accepted(lab):
     _run(one, "crm_resource -r db -p op_sleep -v 170")
     _run(one, "crm_resource -r db --meta -d target-role")
     wait_says(one, "is starting db")
-    pause_ms(130000)
+    # The history knows no silences, so it shows when the two minutes are over on n2.
+    wait_for("two minutes", lambda: "db went down." in admin.quorate(two, "log").out, 3 * WAIT_S)
     wait_says(one, "db is down.", "quorate silence service_pending db")
     admin.quorate(two, status=1, says=["waits for its services", "is starting db"])
     wait_says(one, "db went down.", "db runs again on n2", command="log")
