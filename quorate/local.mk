@@ -75,7 +75,6 @@ quorate_on_nodes = \
 	quorate/commands/confirm_off.c \
 	quorate/commands/describe.c \
 	quorate/commands/enrol.c \
-	quorate/commands/log.c \
 	quorate/commands/node.c \
 	quorate/commands/peers.c \
 	quorate/gather/core.c \
@@ -87,6 +86,7 @@ quorate_anywhere = \
 	quorate/commands/arbiter.c \
 	quorate/commands/confirm.c \
 	quorate/commands/invite.c \
+	quorate/commands/log.c \
 	quorate/commands/notify.c \
 	quorate/commands/restore.c \
 	quorate/commands/revoke.c \
