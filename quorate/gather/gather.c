@@ -489,12 +489,25 @@ static void test_connection(struct facts *facts)
         gather_route(facts);
 }
 
+/*
+ * Copies the facts into zeroed memory, without the lists of services. Those fill megabytes, and no
+ * examination reads them.
+ */
+static void copy_without_services(struct facts *copy, const struct facts *facts)
+{
+    size_t lists = offsetof(struct facts, services.node_count);
+    size_t rest = offsetof(struct facts, services) + sizeof(facts->services);
+
+    memcpy(copy, facts, lists);
+    memcpy((char *)copy + rest, (const char *)facts + rest, sizeof(*facts) - rest);
+}
+
 static bool begin_examination(const struct facts *facts)
 {
     examination.running = share_facts();
     if (examination.running == NULL)
         return false;
-    *examination.running = *facts;
+    copy_without_services(examination.running, facts);
     examination.began_ms = clock_monotonic_ms();
     examination.end_ms = examination.began_ms + 2 * CONNECT_TEST_MS + facts->timeout_ms;
     return start(&examination.workers,
