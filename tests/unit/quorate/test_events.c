@@ -32,7 +32,10 @@ static void log_line(int64_t later_ms, const char *words)
 static int start(void **state)
 {
     (void)state;
-    facts = (struct facts){.now = NOW + 60, .history = &history};
+    /* A compound literal would put a copy of these megabytes on the stack. */
+    memset(&facts, 0, sizeof(facts));
+    facts.now = NOW + 60;
+    facts.history = &history;
     facts.core = (struct core_facts){.state = SOURCE_ANSWERS, .own_id = 2, .node_count = 2};
     facts.core.nodes[0] = (struct node_facts){.id = 1, .is_configured = true, .name = "n1"};
     facts.core.nodes[1] = (struct node_facts){.id = 2, .is_configured = true, .name = "n2"};
