@@ -9,29 +9,14 @@
 #include "core/stack/stack_internal.h"
 
 /*
- * A new ring is always allowed at least this long. That is safe, because the arbiter waits equally long for a
- * losing partition, and starts its wait at least two heartbeats later than we do.
+ * A ring that may get quorum is allowed at least this long. That is safe, because the arbiter waits
+ * equally long for a losing partition, and starts its wait at least two heartbeats later than we do.
  */
 #define LIMIT_MS_MIN 30000
 
 static bool has_device(const struct stack *stack)
 {
     return cmap_store_text(&stack->keys, "quorum.device.model") != NULL;
-}
-
-/*
- * Returns how long a new ring may take before quorum is suspended.
- *
- * With a device, we allow fewer attempts to form the ring, so that in most clusters the limit ends before the
- * arbiter stops waiting for us. The arbiter's wait begins only when our device withdraws its vote. Until then
- * we add sync_timeout, so that a slow verdict does not cost us quorum.
- */
-static uint64_t limit_ms(const struct stack *stack)
-{
-    uint64_t attempts = has_device(stack) ? 2 : 4;
-    uint64_t ms = attempts * ((uint64_t)stack->settings.token_ms + stack->settings.consensus_ms);
-
-    return (ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN) + votequorum_device_wait_ms(stack->votequorum);
 }
 
 /*
@@ -44,6 +29,27 @@ static bool ring_is_gone(const struct stack *stack)
 
     totem_get_status(stack->totem, &status);
     return status.state != TOTEM_OPERATIONAL || !totem_ring_equal(&status.ring, &stack->sync.ring_id);
+}
+
+/*
+ * Returns how long a new ring may take before quorum is suspended.
+ *
+ * With a device, we allow fewer attempts to form the ring, so that in most clusters the limit ends before the
+ * arbiter stops waiting for us. The arbiter's wait begins only when our device withdraws its vote. Until then
+ * we add sync_timeout, so that a slow verdict does not cost us quorum.
+ *
+ * A ring that has formed, but is too small for quorum, gets the time of one attempt only. It will lose quorum
+ * anyway when it has synchronised, and a majority elsewhere does not wait for that.
+ */
+static uint64_t limit_ms(const struct stack *stack)
+{
+    uint64_t attempts = has_device(stack) ? 2 : 4;
+    uint64_t attempt_ms = (uint64_t)stack->settings.token_ms + stack->settings.consensus_ms;
+    uint64_t ms = attempts * attempt_ms;
+
+    if (!ring_is_gone(stack) && votequorum_ring_is_too_small(stack->votequorum))
+        return attempt_ms;
+    return (ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN) + votequorum_device_wait_ms(stack->votequorum);
 }
 
 /*

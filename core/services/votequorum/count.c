@@ -109,6 +109,13 @@ bool votequorum_partition_has_quorum(struct votequorum *vq, const struct node_se
            (2 * votes == votequorum_own(vq)->expected_votes && votequorum_wins_tie(&view));
 }
 
+bool votequorum_ring_is_too_small(struct votequorum *vq)
+{
+    if (vq->master_wins || votequorum_view(vq).voter_count < vq->members.count)
+        return false;
+    return !votequorum_partition_has_quorum(vq, &vq->members, true);
+}
+
 bool votequorum_needs_others(struct votequorum *vq, const struct node_set *present)
 {
     return !node_set_is_subset(&vq->settled, present) && !votequorum_partition_has_quorum(vq, present, false);

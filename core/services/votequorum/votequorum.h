@@ -132,6 +132,11 @@ void votequorum_resume(struct votequorum *vq);
  */
 bool votequorum_ring_has_votes(const struct votequorum *vq);
 /*
+ * Returns whether the newest ring lacks quorum even with the device's vote. The answer is false while the
+ * votes of a member are unknown, and under master_wins, which can make any ring quorate.
+ */
+bool votequorum_ring_is_too_small(struct votequorum *vq);
+/*
  * Returns whether these members would be quorate as a partition of their own, with or without the device's
  * vote.
  */

@@ -256,6 +256,55 @@ TEST(stalled_sync_keeps_quorum_only_on_the_side_with_the_vote)
     assert_in_range(messages_to_pass, 8, 20);
 }
 
+/*
+ * Cuts off nodes 1 and 2, and returns how long node 2 keeps its quorum, in ms. Their new ring passes the
+ * token but no messages, as over a link whose MTU is too small.
+ */
+static uint64_t quorum_ms_in_stalled_ring(uint32_t count, const char *quorum)
+{
+    uint64_t ms = 0;
+
+    start(count, "token: 1000\ntoken_coefficient: 0\n", quorum);
+    messages_to_pass = 0;
+    cluster.loses = loses_later_messages;
+    stack_cluster_partition(&cluster, 3);
+    for (; stack_is_quorate(cluster.hosts[2].stack) && ms < 60000; ms += 100)
+        stack_cluster_run_ms(&cluster, 100);
+    assert_true(ring_of(2).synchronising);
+    expect_quorate(false);
+    stack_cluster_fini(&cluster);
+    return ms;
+}
+
+/* The clock starts when the token is missed, within 1000 ms. Token + consensus is 2200 ms. */
+TEST(stalled_ring_that_cannot_get_quorum_is_suspended_after_token_and_consensus)
+{
+    assert_in_range(quorum_ms_in_stalled_ring(4, ""), 2200, 3300);
+    assert_in_range(quorum_ms_in_stalled_ring(5, DEVICE), 2200, 3300);
+    assert_in_range(quorum_ms_in_stalled_ring(4, "auto_tie_breaker: 1\nauto_tie_breaker_node: highest\n"),
+                    2200, 3300);
+}
+
+TEST(stalled_ring_that_can_win_a_tie_keeps_the_long_limit)
+{
+    assert_in_range(quorum_ms_in_stalled_ring(4, DEVICE), 30000, 31100);
+    assert_in_range(quorum_ms_in_stalled_ring(4, "auto_tie_breaker: 1\n"), 30000, 31100);
+}
+
+/* Node 1 replaces node 3 in node 2's ring. Node 2 cannot count node 1's vote until they synchronise. */
+TEST(stalled_ring_with_a_new_member_keeps_the_long_limit)
+{
+    start(3, "token: 1000\ntoken_coefficient: 0\n", "");
+    stack_cluster_partition(&cluster, 1);
+    stack_cluster_run_ms(&cluster, 5000);
+    messages_to_pass = 0;
+    cluster.loses = loses_later_messages;
+    stack_cluster_partition(&cluster, 3);
+    stack_cluster_run_ms(&cluster, 20000);
+    assert_true(ring_of(2).synchronising);
+    expect_quorate(true);
+}
+
 static bool was_ever_told_quorate(size_t first_message)
 {
     const struct stack_host *host = &cluster.hosts[2];
@@ -450,7 +499,7 @@ TEST(new_rings_do_not_prolong_the_wait_for_the_device)
     for (uint32_t round = 0; round < 3; round++) {
         expect_quorate(true);
         stack_cluster_run_ms(&cluster, 30000);
-        stack_cluster_partition(&cluster, round % 2 == 0 ? 2 : 3);
+        stack_cluster_partition(&cluster, round % 2 == 0 ? 6 : 3); /* with node 3, or with node 1 */
     }
     assert_true(ring_of(2).synchronising);
     expect_quorate(false);
