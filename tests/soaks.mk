@@ -50,11 +50,11 @@ soak-model: ## spin searches the model of the extended lease, the election and s
 soak-mutants: test-build ## one-line bugs in the voting rules, which the fast tests must catch (FILES=...): 10 minutes
 	@$(SCRIPT_ENV) tests/mutants/run.py --jobs $(JOBS) $(FILES)
 
-soak-fuzz: ## each fuzz target for ten minutes (MINUTES=...): 4 hours
+soak-fuzz: ## each fuzz target for ten minutes (MINUTES=...): two hours
 	@.ci/packages build sanitizers
 	+@$(SUB) build-fuzz/Makefile
 	+@$(SUB) -C build-fuzz check-build
-	@Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build-fuzz' tests/fuzz/run.sh $(or $(MINUTES),10)
+	@Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build-fuzz' JOBS=$(JOBS) tests/fuzz/run.sh $(or $(MINUTES),10)
 
 # -- real daemons ----------------------------------------------------------------------------------
 soak-mixes: test-build ## every scenario with every mix of our programs and upstream's: 90 minutes

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: BSD-3-Clause
-# Runs the fuzz targets: tests/fuzz/run.sh MINUTES [TARGET...], one after the other, each for that many minutes of CPU
-# time (at the lowest priority, so that on a busy machine this may take much longer).
+# Usage: tests/fuzz/run.sh MINUTES [TARGET...]
+# Runs the fuzz targets, JOBS at a time (default: 1), each for MINUTES of CPU time, such as 10 or 0.5. They have the lowest
+# priority, so on a busy machine this may take much longer.
 # Q_BUILD is a build made with --enable-fuzzing (default: build-fuzz). `make soak NAME=fuzz` calls this.
 #
 # A target works in $Q_BUILD/fuzz/TARGET: corpus/ grows from run to run; findings/ keeps what crashed. With
@@ -11,6 +12,8 @@ set -euo pipefail
 src=${Q_SRC:-$(cd "$(dirname "$0")/../.." && pwd)}
 build=${Q_BUILD:-$src/build-fuzz}
 minutes=${1:?usage: tests/fuzz/run.sh MINUTES [TARGET...]}
+limit_s=$(LC_ALL=C awk -v minutes="$minutes" 'BEGIN { print int(minutes * 60) }')
+((limit_s > 0)) || { echo "MINUTES must be a positive number, not $minutes." >&2; exit 2; }
 shift
 targets=("$@")
 if ((${#targets[@]} == 0)); then
@@ -22,10 +25,11 @@ fi
 export ASAN_OPTIONS=${ASAN_OPTIONS:-allocator_may_return_null=1}
 seeds=$build/fuzz/seeds
 "$src/tests/fuzz/seeds.py" "$seeds"
-failed=0
 
-for target in "${targets[@]}"; do
-    name=${target#fuzz_}
+# Usage: fuzz TARGET
+# Runs one target, and fails if it finds something.
+fuzz() {
+    name=${1#fuzz_}
     work=$build/fuzz/$name
     corpus=$work/unpacked
     mkdir -p "$work/corpus" "$work/findings" "$seeds/$name"
@@ -39,25 +43,21 @@ for target in "${targets[@]}"; do
     pid=$!
     trap 'kill $pid 2>/dev/null || true' EXIT
     cpu_s=0
-    while { ((cpu_s < minutes * 60)) || ! grep -qa INITED "$work/log"; } && kill -0 $pid 2>/dev/null; do
+    while { ((cpu_s < limit_s)) || ! grep -qa INITED "$work/log"; } && kill -0 $pid 2>/dev/null; do
         sleep 2
         cpu_s=$(awk '{ print int(($14 + $15) / 100) }' /proc/$pid/stat 2>/dev/null || echo "$cpu_s")
-        last=$(grep -aE '^#[0-9]' "$work/log" | tail -n 1 || true)
-        [[ -t 1 ]] && printf '\r\e[K%s s  %s' "$cpu_s" "$last"
     done
     kill -USR1 $pid 2>/dev/null || true # libFuzzer finishes in good order
-    [[ -t 1 ]] && echo
     wait $pid || status=$?
     trap - EXIT
     grep -aE '^#[0-9]' "$work/log" | tail -n 1 || true
     if ((status)); then
         grep -aE 'ERROR|SUMMARY|runtime error|Assertion|Test unit written' "$work/log" || tail -n 20 "$work/log"
         echo "fuzz_$name: FINDING (exit status $status); replay: ${build#"$src"/}/tests/fuzz/fuzz_$name FILE"
-        failed=1
-    else
-        echo "fuzz_$name: $(grep -a number_of_executed_units "$work/log" | grep -oE '[0-9]+' || echo 0) inputs in $cpu_s s of CPU time, no finding"
+        return 1
     fi
-    if [[ ${MINIMISE:-} == 1 && $status == 0 ]]; then
+    echo "fuzz_$name: $(grep -a number_of_executed_units "$work/log" | grep -oE '[0-9]+' || echo 0) inputs in $cpu_s s of CPU time, no finding"
+    if [[ ${MINIMISE:-} == 1 ]]; then
         # By lines reached alone, not by how often, and as few as cover them: enough for `make check`.
         rm -rf "$work/minimal" && mkdir "$work/minimal"
         "$build/tests/fuzz/fuzz_$name" -set_cover_merge=1 -use_counters=0 -max_len=4096 "$work/minimal" "$corpus" "$seeds/$name" \
@@ -65,5 +65,8 @@ for target in "${targets[@]}"; do
         "$src/tests/fuzz/corpus.py" pack "$name" "$work/minimal"
         echo "fuzz_$name: $(wc -l <"$src/tests/fuzz/corpus/$name.hex") inputs kept in tests/fuzz/corpus/$name.hex"
     fi
-done
-exit $failed
+}
+
+export -f fuzz
+export src build seeds minutes limit_s
+printf '%s\n' "${targets[@]}" | xargs -n 1 -P "${JOBS:-1}" bash -euo pipefail -c 'fuzz "$0"'
