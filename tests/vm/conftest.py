@@ -26,6 +26,9 @@ def host():
     # However pytest exits, the machines' mounts disappear with it.
     isolate.unshare(isolate.CLONE_NEWNS)
     isolate.mount(None, "/", None, isolate.MS_REC | isolate.MS_PRIVATE)
+    # systemd-nspawn keeps files here under each machine's name, and scenarios that run side by side use the same names.
+    os.makedirs("/run/systemd/nspawn", exist_ok=True)
+    isolate.mount("tmpfs", "/run/systemd/nspawn", "tmpfs")
 
 
 @pytest.fixture

@@ -23,7 +23,7 @@ from vm.machines import (
     wait_three_votes,
 )
 from vm.pvecm import ARBITER_DB
-from vm.trees import DIRECTORY, PACKAGES, blocks, call, say
+from vm.trees import PACKAGES, blocks, call, say
 
 DEBIANS = {"arbiter.example": ["corosync-qnetd"], "n1": ["corosync", "corosync-qdevice"]}
 DEBIANS["n2"] = DEBIANS["n1"]
@@ -129,10 +129,9 @@ def first_cluster(machines):
         node.must("systemd-run -q --unit=load bash -c 'for ((i = 0; ; i++)); do attrd_updater -n load -U $i; done'")
 
 
-def newer():
-    """The same packages with a higher version, also in their dependencies on each other."""
-    directory = DIRECTORY / "newer"
-    shutil.rmtree(directory, ignore_errors=True)
+def newer(parent):
+    """Repack our packages with a higher version, also in their dependencies on each other. Returns their directory."""
+    directory = parent / "newer"
     directory.mkdir()
     for path in PACKAGES.rglob("*.deb"):
         call("dpkg-deb", "-R", path, directory / "tree")
@@ -151,7 +150,7 @@ def daemons(machine):
     return {unit: pid for unit, pid in pids.items() if pid}
 
 
-def test_packages__migration_upgrade_and_return_keep_quorum(make_machines):
+def test_packages__migration_upgrade_and_return_keep_quorum(make_machines, tmp_path):
     machines = make_machines(debian_trees())
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     reboot(machines.values())
@@ -168,7 +167,7 @@ def test_packages__migration_upgrade_and_return_keep_quorum(make_machines):
 
     say("a newer version")
     nodes[1].must("systemctl stop corosync-qdevice")
-    copy_packages(newer(), machines)
+    copy_packages(newer(tmp_path), machines)
     for name, machine in machines.items():
         with quorum_throughout([nodes[0]] if name != "n1" else [], f"{name} is upgraded"):
             before = daemons(machine)

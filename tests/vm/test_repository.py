@@ -79,7 +79,7 @@ def test_release__quick_start_works_with_the_published_files(machines, tmp_path)
 def test_repository__apt_installs_and_upgrades_from_it(machines, tmp_path):
     quick_start(machines)
     nodes = [machines[name] for name in NODES]
-    publish(tmp_path, newer())
+    publish(tmp_path, newer(tmp_path))
     for machine in machines.values():
         machine.says("apt-get update && apt-get upgrade -y", "^2 upgraded")
         wait_three_votes(nodes, f"after {machine.name} is upgraded")

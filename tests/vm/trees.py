@@ -2,6 +2,7 @@
 """Makes the Debian trees from which machines boot, for this machine's release or Q_RELEASE, and caches them in
 build-vm/.
 """
+import fcntl
 import os
 import platform
 import re
@@ -70,8 +71,16 @@ def base(name, packages, also_as_files=()):
     tree = DIRECTORY / f"base-{RELEASE}-{name}"
     made_of = tree.with_suffix(".packages")
     wanted = [*packages, *also_as_files]
-    if made_of.exists() and made_of.read_text().split() == wanted:
-        return tree
+    with open(tree.with_suffix(".lock"), "wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # another scenario may be making the same tree
+        if not made_of.exists() or made_of.read_text().split() != wanted:
+            made_of.unlink(missing_ok=True)
+            _bootstrap(tree, packages, also_as_files)
+            made_of.write_text("\n".join(wanted))
+    return tree
+
+
+def _bootstrap(tree, packages, also_as_files):
     need("mmdebstrap", "mmdebstrap")
     say(f"{tree.name}: installing {len(packages)} packages and what they need, once; two minutes")
     shutil.rmtree(tree, ignore_errors=True)
@@ -98,5 +107,3 @@ def base(name, packages, also_as_files=()):
         f"deb http://deb.debian.org/debian-security {RELEASE}-security main",
         log=log,
     )
-    made_of.write_text("\n".join(wanted))
-    return tree
