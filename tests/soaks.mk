@@ -18,30 +18,22 @@ soak:
 endif
 
 # -- simulators and fuzzers ------------------------------------------------------------------------
-soak-sim: test-build ## 100,000 seeds of the whole stack (SEEDS=...): 10 minutes
+soak-sim: test-build ## the whole stack, with 100,000 seeds in each of the simulator's four modes (SEEDS=...): an hour
 	@$(QSIM) --seeds $(SEEDS)
-
-soak-halves: test-build ## as many of even clusters that lose their arbiter for minutes: 20 minutes
 	@$(QSIM) --halves --seeds $(SEEDS)
 	@$(QSIM) --halves --several --seeds $$(($(SEEDS) / 10))
-
-soak-stale: test-build ## as many with stale_node: wait and a version of the data on each node: 20 minutes
 	@$(QSIM) --stale --cores model --seeds $(SEEDS)
 	@$(QSIM) --stale --cores model --several --seeds $$(($(SEEDS) / 10))
 	@$(QSIM) --stale --cores real --seeds $$(($(SEEDS) / 50))
-
-soak-several: test-build ## as many with several arbiters that share a store: 13 minutes
 	@$(QSIM) --several --seeds $(SEEDS)
 
-soak-ring: test-build ## 110,000 seeds of the ring alone (RING_SEEDS=...): 13 minutes
+soak-ring: test-build ## the ring alone, with 10,000 seeds of each scenario (RING_SEEDS=...), and its synchronisation: 15 minutes
 	@echo narrow life deaf hiccup mixed-any race restart mixed start partition link | \
 	    xargs -n 1 -P $(JOBS) build/tests/sim/ringsim --seeds $(RING_SEEDS) --scenario
 	@build/tests/sim/ringsim --compare --seeds 1000
 	@echo "# with the mutation third_upstream, which must fail:"; \
 	    build/tests/sim/ringsim --compare --seeds 1000 --mutate third_upstream; test $$? = 1
-
-soak-path: test-build ## 5,000 seeds of losses while a ring synchronises: minutes
-	@seq 0 500 4500 | xargs -I FIRST -P $(JOBS) build/tests/sim/pathsim FIRST 500
+	@seq 0 500 $$((($(RING_SEEDS) - 1) / 2)) | xargs -I FIRST -P $(JOBS) build/tests/sim/pathsim FIRST 500
 
 soak-model: ## spin searches the model of the extended lease, the election and stale nodes: minutes
 	@.ci/packages build model
@@ -100,24 +92,20 @@ soak-starved: test-build ## a device that competes with fifty busy processes: 10
 soak-rush: test-build ## 18,000 clients that return at once, while other clusters vote: 15 minutes
 	@Q_CLIENTS=18000 $(PYTEST) -rP --time-limit=0 -k hostile_rush
 
-soak-setup: test-build ## join and leave with a fault at every step, on the imitation of Proxmox: 5 minutes
+soak-crash: test-build ## join, leave, restore and the certificate tools, interrupted at every step: 45 minutes
 	@$(PYTEST) -n 4 -m soak tests/integration/scenarios/quorate/setup_faults.py
-
-soak-crash: test-build ## the certificate tools and restore, killed at every system call that writes: 40 minutes
 	@$(PYTEST) -n $(JOBS) -m soak tests/integration/test_certs_crash.py tests/integration/test_backup.py
 
 # -- whole systems ---------------------------------------------------------------------------------
-soak-systemd: test-build ## the units under a booted systemd: 10 minutes
-	@.ci/packages machine
-	@$(PYTEST) tests/vm/test_units.py
-
 # For another release, the packages are built from HEAD in a fresh tree of that release.
-soak-packages: $(if $(Q_RELEASE),,packages) ## the README, pcs, crm and upgrades under systemd (Q_RELEASE=trixie): 30 minutes
+# test_units.py installs this machine's build, so it always boots this machine's release.
+soak-packages: test-build $(if $(Q_RELEASE),,packages) ## the units, the README, pcs, crm and upgrades under systemd (Q_RELEASE=trixie): 30 minutes
 ifneq ($(Q_RELEASE),)
 	@Q_TAKE=build/packages-$(Q_RELEASE) .ci/debian $(Q_RELEASE) sh -c 'make packages && mv build/packages build/packages-$(Q_RELEASE)'
 endif
 	@.ci/packages machine repository ansible
-	@$(PYTEST) tests/vm --ignore tests/vm/test_units.py -k 'not test_release'
+	@Q_RELEASE= $(PYTEST) tests/vm/test_units.py
+	@$(PYTEST) -n $$(($(JOBS) + 1)) tests/vm --ignore tests/vm/test_units.py -k 'not test_release'
 
 soak-kernels: test-build ## GFS2 and SBD on two emulated machines (ONLY=...): 45 minutes
 	@.ci/packages kernels

@@ -21,8 +21,6 @@ jobs:
           - make soak NAME=sanitizers
           - make soak NAME=accidents MINUTES=20
           - make soak NAME=sim
-          - make soak NAME=halves
-          - make soak NAME=stale
           - make soak NAME=model
           - make soak NAME=mutants
           - make soak NAME=fuzz MINUTES=4
