@@ -46,7 +46,8 @@ class Result:
 @dataclasses.dataclass(frozen=True)
 class Row:
     """`run(lab, *case)` returns a `Result` for each of `cases`. Ours must stay within `wanted_s`, and avoid the
-    `mishap`. `device` is the flavour of the devices, if the row determines it."""
+    `mishap`. `device` is the flavour of the devices, if the row determines it. A row with `is_known_gap` shows a gap
+    that docs/design/safety.md lists, so it is measured but not checked."""
 
     name: str
     title: str
@@ -55,6 +56,7 @@ class Row:
     wanted_s: float = 0
     mishap: str = ""
     device: str = ""
+    is_known_gap: bool = False
 
 
 # ---- steps ----
@@ -283,6 +285,25 @@ def _split_brain(lab: Lab, seconds: float) -> Result:
     pause_ms(seconds * 1000)
     worst_ms = lab.worst_ms()
     return Result(worst_ms / 1000 if worst_ms > NOISE_MS else 0)
+
+
+def _cut_off(lab: Lab, late_ms: float) -> Result:
+    """Node 1 loses all its networks. `late_ms` shifts that against the device's heartbeat."""
+    cluster = _healthy(lab)
+    pause_ms(late_ms)
+    cluster.isolate_host(1)
+    return _split_brain(lab, 25)
+
+
+def _cut_off_and_stall(lab: Lab, stall_s: float, after_s: float) -> Result:
+    """Node 1 loses all its networks, and `after_s` later its processes stop for a while."""
+    cluster = _healthy(lab)
+    cluster.isolate_host(1)
+    pause_ms(after_s * 1000)
+    cluster.nodes[1].host.signal_all(signal.SIGSTOP)
+    pause_ms(stall_s * 1000)
+    cluster.nodes[1].host.signal_all(signal.SIGCONT)
+    return _split_brain(lab, 20)
 
 
 def _rejoin(cluster: Cluster, away_s: float = 0) -> None:
@@ -557,6 +578,21 @@ ROWS = [
         _death_in_silence,
         [(6, late_ms) for late_ms in (0, 250, 2000, 4000)],
         wanted_s=8,
+    ),
+    Row("cut_off", "**split brain:** n1 loses all networks", _cut_off, [(0,), (2000,), (4000,), (6000,)]),
+    Row(
+        "stall",
+        "**split brain:** the same, and n1 then stalls for 2 s",
+        _cut_off_and_stall,
+        [(2, after_s) for after_s in (1, 2, 2.5)],
+        is_known_gap=True,
+    ),
+    Row(
+        "long_stall",
+        "**split brain:** the same with a stall of 5 s",
+        _cut_off_and_stall,
+        [(5, after_s) for after_s in (1, 2, 2.5)],
+        is_known_gap=True,
     ),
     Row(
         "rejoin_split",
