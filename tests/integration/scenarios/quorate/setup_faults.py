@@ -133,6 +133,22 @@ def test_setup_fault__at_any_step_keeps_the_old_state_or_a_retry_finishes(lab, k
     site.check_kept_quorum()
 
 
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_set_fails__change_is_undone_on_both_nodes(lab):
+    """n2 cannot restart its device with the new algorithm."""
+    site = Site(lab).join()
+    first, second = site.nodes
+    before, words = site.states(), ["set", "algorithm", "lms", "--yes"]
+    fault = _Fault(lab, "failing", "systemctl", 1)
+    for command in (start_command(first, *words), start_command(second, *words, wrapper=fault.wrapper)):
+        assert command.wait(180) == FAILED, command.text()
+    assert fault.has_hit
+    wait_idle(site.nodes)
+    assert site.states() == before, "the state after the undo"
+    wait_votes(site.nodes, 3)
+    site.check_kept_quorum()
+
+
 @contextlib.contextmanager
 def _read_only(node, path):
     run(node.host, "/usr/bin/mount", "--bind", "-o", "ro", path, path)
