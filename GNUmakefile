@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # For a fresh clone on Debian 12 or 13; see `make help`. The demo, the tests and the packaging targets install the tools
-# that they need (.ci/packages), but no cluster software. A plain `make` installs nothing.
+# that they need (.ci/packages), but no cluster daemons. A plain `make` installs nothing.
 # This runs autogen.sh and configure with upstream's paths, and builds outside the source tree, one directory per kind of build:
 #   build/           the programs as they are installed (gcc)
 #   build-asan/      AddressSanitizer and UndefinedBehaviorSanitizer (clang)
