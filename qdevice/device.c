@@ -310,7 +310,8 @@ static void report_host(struct device *device)
         error != 0, CONDITION_COROSYNC_STATE_DIR, LOG_CRIT,
         "Corosync cannot write to %s: %s. It will exit when any node joins or leaves, so fix this first",
         ring_dir_path(), strerror(error));
-    agent_describe_host(device->agent, device->hosts_arbiter, error != 0, device->highest_expected);
+    agent_describe_host(device->agent, device->hosts_arbiter, error != 0, device->highest_expected,
+                        device->quorum_digest);
 }
 
 static void on_link_event(void *context, struct agent_event *event)
@@ -438,6 +439,7 @@ static void on_keys(void *context, const struct keys *keys)
 
     device->keys_read_ms = clock_monotonic_ms();
     device->has_reloaded = device->configured;
+    device->quorum_digest = device_config_quorum_digest(keys);
     ring_dir_watch(keys_text(keys, "system.state_dir"));
     limits.is_running = device->configured;
     if (device_config_parse(keys, &limits, &config, &why) != Q_OK)

@@ -65,6 +65,7 @@ struct device {
     bool configured;
     bool hosts_arbiter;        /* the latest connection to the arbiter led to this machine */
     uint32_t highest_expected; /* the highest expected_votes of any member */
+    uint32_t quorum_digest;    /* of corosync's settings, even if the device has rejected them */
     uint64_t keys_read_ms;     /* when the configuration was last read from cmap */
     bool has_reloaded;
     uint64_t instance;

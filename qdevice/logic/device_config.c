@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "common/base/array.h"
+#include "common/base/hash.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
@@ -596,4 +597,34 @@ void device_config_fini(struct device_config *config)
     }
     free(config->heuristics.execs);
     memset(config, 0, sizeof(*config));
+}
+
+uint32_t device_config_quorum_digest(const struct keys *keys)
+{
+    static const struct {
+        const char *name;
+        enum key_type type;
+        uint32_t if_absent;
+    } settings[] = {
+        {"quorum.two_node", KEY_U8, 0},
+        {"quorum.wait_for_all", KEY_U8, 0},
+        {"quorum.auto_tie_breaker", KEY_U8, 0},
+        {"quorum.last_man_standing", KEY_U8, 0},
+        {"quorum.allow_downscale", KEY_U8, 0},
+        {"quorum.device.votes", KEY_U32, 0},
+        {"quorum.device.timeout", KEY_U32, TIMING_DEVICE_TIMEOUT_DEFAULT_MS},
+        {"quorum.device.sync_timeout", KEY_U32, TIMING_SYNC_TIMEOUT_DEFAULT_MS},
+    };
+    uint64_t hash = HASH_START;
+
+    for (size_t i = 0; i < ARRAY_COUNT(settings); i++) {
+        uint64_t value;
+        char text[16]; /* unlike the number's bytes, its text is the same on every architecture */
+
+        if (!keys_number(keys, settings[i].name, settings[i].type, &value))
+            value = settings[i].if_absent;
+        snprintf(text, sizeof(text), "%u ", (uint32_t)value);
+        hash = hash_bytes(hash, text, strlen(text));
+    }
+    return (uint32_t)(hash % UINT32_MAX) + 1;
 }

@@ -87,4 +87,11 @@ enum q_err device_config_parse(const struct keys *keys, const struct device_limi
                                struct device_config *config, struct q_failure *why);
 void device_config_fini(struct device_config *config);
 
+/*
+ * Returns a digest of the quorum settings that must be the same on all nodes. It is never 0, and the
+ * configuration need not be valid. The arbiter compares the digests of different devices, so later versions
+ * must compute the same value.
+ */
+uint32_t device_config_quorum_digest(const struct keys *keys);
+
 #endif

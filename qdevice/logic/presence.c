@@ -11,12 +11,13 @@
  */
 #define DUPLICATE_MS 20000
 
-void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes)
+void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes,
+                         uint32_t quorum_digest)
 {
     char line[FIELDS_SIZE] = "";
 
-    fields_add(line, "local=%d read_only=%d expected_votes=%u token_ms=%u", hosts_arbiter, is_read_only,
-               expected_votes, agent->config.timing.token_ms);
+    fields_add(line, "local=%d read_only=%d expected_votes=%u token_ms=%u quorum_digest=%u", hosts_arbiter,
+               is_read_only, expected_votes, agent->config.timing.token_ms, quorum_digest);
     if (strcmp(line, agent->about_host) != 0)
         agent->about_host_sent = false;
     memcpy(agent->about_host, line, sizeof(line));

@@ -57,6 +57,8 @@ struct report {
     bool wants_presence, hosts_arbiter, is_read_only;
     /* The node's expected votes and token timeout, for status. Each is 0 if it is unknown. */
     uint32_t expected_votes, token_ms;
+    /* A digest of the node's quorum settings, for status, or 0 if it is unknown. */
+    uint32_t quorum_digest;
 };
 
 /* What the arbiter has told a client on its present connection, and what became of it. */

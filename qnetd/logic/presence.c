@@ -15,6 +15,7 @@
  *
  * "stale_node=wait" says that this setting is in force.
  * "node_lists=differ" says that the nodes disagree about who belongs to the cluster.
+ * "quorum_settings=differ" says that they agree on that, but not on a setting such as two_node.
  * "duplicate" and "from" are sent once for each refused connection from a second machine with a member's node
  * ID.
  */
@@ -50,6 +51,20 @@ static void add_long_token(const struct cluster *cluster, char line[FIELDS_SIZE]
             fields_add_id(line, "long_token", m->node_id);
 }
 
+static bool quorum_settings_differ(const struct cluster *cluster)
+{
+    uint32_t previous = 0;
+
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (m->reported.quorum_digest == 0)
+            continue;
+        if (previous != 0 && m->reported.quorum_digest != previous)
+            return true;
+        previous = m->reported.quorum_digest;
+    }
+    return false;
+}
+
 /*
  * Builds the line of fields. In a large cluster the line may be truncated, so the fields are in an order in
  * which a missing end causes no false alarm.
@@ -62,6 +77,8 @@ static void describe(const struct cluster *cluster, char line[FIELDS_SIZE])
         fields_add(line, "stale_node=wait");
     if (cluster->config_disputed)
         fields_add(line, "node_lists=differ");
+    else if (quorum_settings_differ(cluster))
+        fields_add(line, "quorum_settings=differ");
     for (m = cluster->members; m != NULL; m = m->next)
         if (m->reported.hosts_arbiter)
             fields_add_id(line, "local", m->node_id);
@@ -119,6 +136,7 @@ void presence_on_report(struct arbiter *a, struct session *session, struct wire_
     report->is_read_only = fields_number(line, "read_only") != 0;
     report->expected_votes = fields_number(line, "expected_votes");
     report->token_ms = fields_number(line, "token_ms");
+    report->quorum_digest = fields_number(line, "quorum_digest");
     presence_announce(a, session->cluster);
 }
 

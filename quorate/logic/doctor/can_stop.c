@@ -103,6 +103,9 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
         return "The nodes have unequal votes, so one that starts has no device, and may have quorum alone.";
     if (settings_find_short_timeout(facts) != NULL)
         return "A timeout of the device is too short for its vote to count reliably.";
+    if (check_quorum_settings(facts, &(struct finding){0}))
+        return "The nodes run with different quorum settings, so the others may not behave as this one "
+               "would.";
     return NULL;
 }
 

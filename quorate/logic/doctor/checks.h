@@ -36,8 +36,8 @@ enum absence absence_of_service(const struct facts *facts, enum check_id check, 
 bool check_condition(const struct facts *facts, enum daemon_id daemon,
                      const struct condition_facts *condition, struct finding *f);
 check_function check_arbiter_on_node, check_other_arbiter, check_second_arbiter, check_neighbour_absent,
-    check_neighbour_disk, check_unequal_tokens, check_node_lists, check_short_timeout, check_unproven,
-    check_core_boot, check_pacemaker_boot, check_host_name, check_examination;
+    check_neighbour_disk, check_unequal_tokens, check_node_lists, check_quorum_settings, check_short_timeout,
+    check_unproven, check_core_boot, check_pacemaker_boot, check_host_name, check_examination;
 bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t index, struct finding *f);
 /* checks_quorum.c */
 check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_removed, check_even,

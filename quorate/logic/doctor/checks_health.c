@@ -163,6 +163,17 @@ bool check_node_lists(const struct facts *facts, struct finding *f)
     return true;
 }
 
+bool check_quorum_settings(const struct facts *facts, struct finding *f)
+{
+    if (!fields_is(facts->device.presence, "quorum_settings", "differ"))
+        return false;
+    SAY(f->what, "The nodes run with different quorum settings, so a failure may not end as predicted.");
+    remedy_add(f,
+               "Compare the output of `corosync-cmapctl quorum.` on all nodes, and correct corosync.conf.");
+    remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
+    return true;
+}
+
 bool check_short_timeout(const struct facts *facts, struct finding *f)
 {
     const char *key = settings_find_short_timeout(facts);

@@ -93,6 +93,8 @@ static const struct check {
      .needs = NEEDS_CONNECTION | NEEDS_QUORUM},
     {CHECK_NODE_LISTS_DIFFER, "node_lists_differ", check_node_lists, SEVERITY_WARNING,
      .follows = {CHECK_NO_QUORUM}, .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
+    {CHECK_QUORUM_SETTINGS_DIFFER, "quorum_settings_differ", check_quorum_settings, SEVERITY_WARNING,
+     .follows = {CHECK_TWO_NODE_WITH_DEVICE}, .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
     {CHECK_NEIGHBOUR_DEVICE, "neighbour_device", check_neighbours, SEVERITY_WARNING, .subject = SUBJECT_NODE,
      .follows = {CHECK_DEVICE, CHECK_ARBITER}, .ends_with_leave = true},
     {CHECK_NEIGHBOUR_ABSENT, "neighbour_absent", check_neighbour_absent, SEVERITY_WARNING,

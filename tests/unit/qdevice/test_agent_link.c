@@ -503,7 +503,7 @@ TEST(node_without_the_vote_waits_longer_for_slow_dns)
 TEST(host_information_is_resent_after_corosync_restarts)
 {
     agent_driver_ready(&d, OURS);
-    agent_describe_host(d.agent, true, false, 3);
+    agent_describe_host(d.agent, true, false, 3, 1);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_TIME), "SEND SET_OPTION");
     agent_driver_core_ended(&d);
     agent_driver_nodelist(&d, "1,2", 12);

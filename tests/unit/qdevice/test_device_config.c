@@ -501,3 +501,32 @@ TEST(stale_node_option_accepts_only_wait_or_vote)
     text(NET "stale_node", "yes");
     refuse("wait or vote");
 }
+
+/* A rolling upgrade would cause a false warning if the value changed. */
+TEST(quorum_digest_is_that_of_version_0_1_0_and_ignores_explicit_defaults)
+{
+    const uint32_t digest = 2990096590u;
+
+    assert_int_equal(device_config_quorum_digest(&keys), digest);
+    number("quorum.two_node", KEY_U8, 0);
+    number("quorum.device.timeout", KEY_U32, 10000);
+    number("quorum.device.sync_timeout", KEY_U32, 30000);
+    text(NET "port", "5404");
+    assert_int_equal(device_config_quorum_digest(&keys), digest);
+}
+
+TEST(quorum_digest_changes_with_each_setting)
+{
+    static const char *const names[] = {"quorum.two_node",         "quorum.wait_for_all",
+                                        "quorum.auto_tie_breaker", "quorum.last_man_standing",
+                                        "quorum.allow_downscale",  "quorum.device.votes",
+                                        "quorum.device.timeout",   "quorum.device.sync_timeout"};
+
+    remove_key("quorum.device.votes");
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+        uint32_t before = device_config_quorum_digest(&keys);
+
+        number(names[i], strstr(names[i], "device") != NULL ? KEY_U32 : KEY_U8, 1);
+        assert_int_not_equal(device_config_quorum_digest(&keys), before);
+    }
+}

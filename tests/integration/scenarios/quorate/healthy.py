@@ -26,6 +26,8 @@ _CASES = {
     "node_without_vote": ("n1 n2", True, "n1 n2", "qdevice.unequal_votes", "n1"),
     "provider_deleted": ("n1", True, "n1", "file_not_read", None),
     "device_timeout_in_seconds": ("n1 n2", True, "n1 n2", "short_timeout", "n1"),
+    "sync_timeout_in_seconds": ("n1", True, "n2", "quorum_settings_differ", "n2"),
+    "conf_from_before_join": ("n2", True, "n1", "quorum_settings_differ", None),
     "heuristic_hangs": ("n1", True, "n1", "qdevice.heuristics", None),
     "ca_parent_closed": ("arbiter", False, "arbiter", "arbiter_access", None),
     "arbiter_user_deleted": ("arbiter", False, "arbiter", "arbiter_access", None),
