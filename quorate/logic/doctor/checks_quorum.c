@@ -23,7 +23,16 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
 {
     const struct config_file_facts *file = &facts->file;
     struct words names = words_nodes(&facts->core, has_device);
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
 
+    /* This happens when a file from before `quorate join` is reloaded, because the device keeps running. */
+    if (facts->core.two_node && own != NULL && own->has_device) {
+        SAY(f->what, "This node runs with both two_node and a quorum device: after a network split, both "
+                     "partitions of the cluster can keep running.");
+        remedy_add(f, "Restore the device section of corosync.conf, and remove two_node.");
+        remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
+        return true;
+    }
     if (facts->core.two_node && names.count > 0) {
         SAY(f->what,
             "This node runs with two_node, and %s with a quorum device: after a network split, both "

@@ -536,21 +536,25 @@ static void add_voter(const struct trial *trial, uint32_t index, struct core_inp
 static void build_core_input(const struct trial *trial, enum side side, struct core_input *input)
 {
     const struct core_facts *core = &trial->facts->core;
+    const struct node_facts *own = facts_node(core, core->own_id);
+    /* Under two_node the quorum is 1, unless nodes were just removed or the device is a third voter. */
+    bool counts_device = own != NULL && own->has_device_vote;
 
     input->options = (struct votequorum_options){.wait_for_all = core->wait_for_all,
                                                  .allow_downscale = core->allow_downscale};
     read_tie_breaker(core, input);
-    input->view = (struct votequorum_view){.options = &input->options,
-                                           .voters = input->voters,
-                                           .device_votes = core->device_votes,
-                                           .quorum = core->quorum,
-                                           .expected_votes_barrier = core->expected_votes_barrier,
-                                           .is_shrinking = core->two_node && core->quorum > 1,
-                                           .members = &input->members.set,
-                                           .previous = &input->before.set,
-                                           .quorate_with = &input->before.set,
-                                           .stayed = &input->before.set,
-                                           .listed = &input->listed.set};
+    input->view =
+        (struct votequorum_view){.options = &input->options,
+                                 .voters = input->voters,
+                                 .device_votes = core->device_votes,
+                                 .quorum = core->quorum,
+                                 .expected_votes_barrier = core->expected_votes_barrier,
+                                 .is_shrinking = core->two_node && core->quorum > 1 && !counts_device,
+                                 .members = &input->members.set,
+                                 .previous = &input->before.set,
+                                 .quorate_with = &input->before.set,
+                                 .stayed = &input->before.set,
+                                 .listed = &input->listed.set};
     ids_init(&input->members);
     ids_init(&input->before);
     ids_init(&input->listed);
@@ -586,8 +590,8 @@ static bool is_quorate(const struct trial *trial, struct core_input *input, size
     bool downscales = trial->failure.kind == FAILURE_SHUTDOWN && core->allow_downscale;
 
     /*
-     * Decide two_node for each node separately. A node with a registered device cannot have it, because
-     * corosync rejects that combination.
+     * Decide two_node for each node separately. Another node with a registered device is taken not to have
+     * it, because corosync does not start with both. quorum_settings_differ reports a reload that adds it.
      */
     if (is_own(trial->facts, node))
         input->options.two_node = core->two_node;
