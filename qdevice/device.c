@@ -414,6 +414,11 @@ static void take_config(struct device *device, struct device_config *config)
     condition_update(config->warning[0] != '\0', CONDITION_CONFIG_ADVICE, LOG_NOTICE, "%s", config->warning);
     condition_update(config->mistake[0] != '\0', CONDITION_CONFIG_IGNORED, LOG_WARNING,
                      "%s. Correct corosync.conf and run corosync-cfgtool -R", config->mistake);
+    condition_update(
+        config->agent.timing.lease_is_too_long, CONDITION_LEASE_TOO_LONG, LOG_WARNING,
+        "If this node fails, the others can lose quorum, because they do not wait for its lease of %u ms to "
+        "end. Raise quorum.device.sync_timeout, or lower -S net_heartbeat_interval_min if it is set",
+        config->agent.timing.lease_ms);
     log_set_debug(config->debug != DEVICE_DEBUG_OFF);
     if (heuristics_configure(device->heuristics, &config->heuristics) != Q_OK)
         log_line(LOG_ERR, "Out of memory: heuristics are incomplete");

@@ -31,6 +31,7 @@ static const char *const names[CONDITION_CODE_COUNT] = {
     [CONDITION_GROUP_PROCESS] = "group_process",
     [CONDITION_HEURISTICS] = "heuristics",
     [CONDITION_INTERFACE] = "interface",
+    [CONDITION_LEASE_TOO_LONG] = "lease_too_long",
     [CONDITION_LINK_LEFT_OUT] = "link_left_out",
     [CONDITION_LOG_FILE] = "log_file",
     [CONDITION_NAME_TAKEN] = "name_taken",

@@ -25,15 +25,19 @@ static uint32_t clamp(uint64_t value, uint32_t minimum, uint32_t maximum)
     return value > maximum ? maximum : (uint32_t)value;
 }
 
+/*
+ * Returns the shortest time in which the ring notices a dead node. Up to a fifth of the token timeout may
+ * have passed before the failure, because an idle ring holds the token that long.
+ */
+static uint64_t detection_ms(const struct timing_input *input)
+{
+    return (uint64_t)input->token_ms * 4 / 5 + input->consensus_ms;
+}
+
 static uint32_t derive_heartbeat_ms(const struct timing_input *input)
 {
-    /*
-     * The shortest time in which the ring notices a dead node. Up to a fifth of the token timeout may have
-     * passed before the failure, because an idle ring holds the token that long.
-     */
-    uint64_t detection_ms = (uint64_t)input->token_ms * 4 / 5 + input->consensus_ms;
     /* A dead node's lease must end before sync_timeout, when the survivor's votequorum stops waiting. */
-    uint64_t heartbeat_ms = MIN(detection_ms * 2 / 3, (uint64_t)input->sync_timeout_ms * 3 / 5);
+    uint64_t heartbeat_ms = MIN(detection_ms(input) * 2 / 3, (uint64_t)input->sync_timeout_ms * 3 / 5);
 
     heartbeat_ms = clamp(heartbeat_ms, HEARTBEAT_MS_MIN, HEARTBEAT_MS_MAX);
     heartbeat_ms = MIN(heartbeat_ms, (uint64_t)input->device_timeout_ms * 4 / 5);
@@ -81,6 +85,8 @@ void timing_derive(const struct timing_input *input, struct timing *timing)
     timing->pause_ms_max = PAUSE_MS_MAX;
     timing->verdict_timeout_ms = (uint32_t)((uint64_t)timing->sync_timeout_ms * 9 / 10);
     timing->skew_ms = clamp(derive_skew_ms(input->token_ms), 0, timing->verdict_timeout_ms);
+    timing->lease_is_too_long =
+        (uint64_t)timing->lease_ms + timing->hold_ms > detection_ms(input) + timing->verdict_timeout_ms;
 }
 
 uint32_t timing_heuristics_ms(const struct timing *timing, uint32_t timeout_ms)

@@ -15,6 +15,7 @@
 #define QUORATE_QDEVICE_LOGIC_TIMING_H
 
 #include <stdbool.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #define TIMING_DEVICE_TIMEOUT_DEFAULT_MS 10000 /* votequorum's own default */
@@ -53,6 +54,8 @@ struct timing {
      */
     uint32_t skew_ms;
     uint32_t ring_change_ms; /* the time from a failure to the new ring: token plus consensus */
+    /* If this node dies, the others give up waiting for their verdict before its lease has ended. */
+    bool lease_is_too_long;
 };
 
 void timing_derive(const struct timing_input *input, struct timing *timing);

@@ -530,3 +530,28 @@ TEST(quorum_digest_changes_with_each_setting)
         assert_int_not_equal(device_config_quorum_digest(&keys), before);
     }
 }
+
+static bool lease_is_too_long(uint32_t token_ms, uint32_t sync_timeout_ms, uint32_t heartbeat_ms_min)
+{
+    const struct timing_input input = {.token_ms = token_ms,
+                                       .consensus_ms = token_ms * 6 / 5,
+                                       .device_timeout_ms = TIMING_DEVICE_TIMEOUT_DEFAULT_MS,
+                                       .sync_timeout_ms = sync_timeout_ms,
+                                       .heartbeat_ms_min = heartbeat_ms_min,
+                                       .heartbeat_ms_max = limits.heartbeat_ms_max};
+    struct timing timing;
+
+    timing_derive(&input, &timing);
+    return timing.lease_is_too_long;
+}
+
+TEST(lease_is_too_long_if_it_outlasts_the_survivors_wait_for_a_verdict)
+{
+    for (uint32_t token_ms = 1000; token_ms <= 30000; token_ms += 500)
+        for (uint32_t sync_timeout_ms = 1000; sync_timeout_ms <= 60000; sync_timeout_ms += 1000)
+            assert_false(lease_is_too_long(token_ms, sync_timeout_ms, limits.heartbeat_ms_min));
+    assert_true(lease_is_too_long(3000, 30000, 30000));
+    assert_false(lease_is_too_long(3000, 40000, 30000));
+    assert_true(lease_is_too_long(3000, 4000, 8000));
+    assert_true(lease_is_too_long(500, 1000, limits.heartbeat_ms_min));
+}

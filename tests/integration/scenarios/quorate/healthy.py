@@ -28,6 +28,7 @@ _CASES = {
     "device_timeout_in_seconds": ("n1 n2", True, "n1 n2", "short_timeout", "n1"),
     "sync_timeout_in_seconds": ("n1", True, "n2", "quorum_settings_differ", "n2"),
     "conf_from_before_join": ("n2", True, "n1", "quorum_settings_differ", None),
+    "device_slow_heartbeat": ("n1", True, "n1", "qdevice.lease_too_long", None),
     "heuristic_hangs": ("n1", True, "n1", "qdevice.heuristics", None),
     "ca_parent_closed": ("arbiter", False, "arbiter", "arbiter_access", None),
     "arbiter_user_deleted": ("arbiter", False, "arbiter", "arbiter_access", None),
