@@ -48,7 +48,7 @@ def must(script, prefix=()):
     """Run commands that must succeed; returns their output."""
     __tracebackhide__ = True
     status, output = run(script, prefix)
-    assert status == 0, "\n".join([script, *output.splitlines()[-40:]])
+    assert status == 0, f"{script}\n{output}"
     return output
 
 
