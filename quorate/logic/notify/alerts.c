@@ -275,7 +275,9 @@ static enum priority rate_absence(struct alert *alert, const struct facts *facts
 /* Returns whether the services may not work, and no message has said so yet. */
 static bool has_untold_doubt(const struct alerts *alerts)
 {
-    for (const struct alert *alert = alerts->list; alert < alerts->list + alerts->count; alert++) {
+    for (size_t i = 0; i < alerts->count; i++) {
+        const struct alert *alert = &alerts->list[i];
+
         if (alert->finding != NULL && alert->finding->is_doubt && alert->told == PRIORITY_NONE)
             return true;
     }
@@ -454,7 +456,9 @@ static void note_open_question(struct alerts *alerts, const struct alert *leader
 /* Returns whether the services have settled, and no message about the end of an outage is going to say so. */
 static bool can_follow_up(const struct alerts *alerts, const struct facts *facts)
 {
-    for (const struct alert *alert = alerts->list; alert < alerts->list + alerts->count; alert++) {
+    for (size_t i = 0; i < alerts->count; i++) {
+        const struct alert *alert = &alerts->list[i];
+
         if (alert->told == PRIORITY_URGENT && alert->seen < alert->told && !alert_is_about_cluster(alert))
             return false;
     }

@@ -315,7 +315,8 @@ static void fit_others(struct draft *draft, const struct alerts *alerts, const s
         return;
     draft->room -= reserved;
     for (enum priority priority = PRIORITY_URGENT; priority != PRIORITY_NONE; priority--) {
-        for (const struct alert *one = alerts->list; one < alerts->list + alerts->count; one++) {
+        for (size_t i = 0; i < alerts->count; i++) {
+            const struct alert *one = &alerts->list[i];
             struct words title = {0};
 
             if (one == leader || !is_listed(one, priority, as_news))
@@ -400,7 +401,9 @@ void notice_write(const struct alerts *alerts, const struct alert *leader, const
                               .priority = leader->news,
                               .is_good_news = leader->finding == NULL,
                               .event = NOTICE_EVENT};
-    for (const struct alert *one = alerts->list; one < alerts->list + alerts->count; one++) {
+    for (size_t i = 0; i < alerts->count; i++) {
+        const struct alert *one = &alerts->list[i];
+
         alike += one != leader && one->news != PRIORITY_NONE && one->told == leader->told &&
                  strcmp(one->name, leader->name) == 0;
         if (!one->is_event)
