@@ -24,12 +24,15 @@ enum q_err run_silence(struct call *call, struct q_failure *why)
     static struct findings findings;
     struct words limit;
     char path[PATH_MAX], id[FACTS_WHY_SIZE] = "";
+    enum q_err err;
     int fd = -1;
 
     if (facts == NULL)
         return q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons: %s", strerror(errno));
     findings_find(facts, &findings);
-    if (silences_check(facts, &findings, name, subject, &limit, why) != Q_OK)
+    err = silences_check(facts, &findings, name, subject, &limit, why);
+    gather_free(facts);
+    if (err != Q_OK)
         return Q_ERR_INVALID;
     snprintf(path, sizeof(path), "%s/%s", gather_silenced_directory(),
              findings_silence_key(name, subject).text);

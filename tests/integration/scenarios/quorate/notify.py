@@ -66,6 +66,7 @@ def test_notify_last_node__reports_the_loss_of_arbiter_and_quorum(lab):
 
 
 @pytest.mark.ci
+@pytest.mark.sanitized
 def test_notify_both_nodes_die__arbiter_reports_the_vanished_cluster(lab):
     """Only the arbiter can tell."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
