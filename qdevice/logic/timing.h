@@ -15,7 +15,6 @@
 #define QUORATE_QDEVICE_LOGIC_TIMING_H
 
 #include <stdbool.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TIMING_DEVICE_TIMEOUT_DEFAULT_MS 10000 /* votequorum's own default */
