@@ -305,6 +305,24 @@ TEST(stalled_ring_with_a_new_member_keeps_the_long_limit)
     expect_quorate(true);
 }
 
+/* With master_wins, the device's vote alone makes a ring quorate, so no ring is too small. */
+TEST(stalled_minority_with_master_wins_keeps_the_long_limit)
+{
+    uint8_t body[280 - IPC_REQUEST_SIZE] = "Qdevice";
+
+    start(5, "token: 1000\ntoken_coefficient: 0\n", DEVICE);
+    add_device(2, true);
+    ipc_put_u32(body, 272 - IPC_REQUEST_SIZE, 1);
+    ask(2, device_conns[2], VOTEQUORUM_MASTER_WINS, body, sizeof(body));
+    stack_cluster_run_ms(&cluster, 500);
+    messages_to_pass = 0;
+    cluster.loses = loses_later_messages;
+    stack_cluster_partition(&cluster, 3);
+    stack_cluster_run_ms(&cluster, 20000);
+    assert_true(ring_of(2).synchronising);
+    expect_quorate(true);
+}
+
 static bool was_ever_told_quorate(size_t first_message)
 {
     const struct stack_host *host = &cluster.hosts[2];
