@@ -83,12 +83,15 @@ static enum q_err run_can_stop(struct call *call, struct q_failure *why)
 
     if (ask(call, GATHER_SHUTDOWN, &facts, why) != Q_OK)
         return Q_ERR_IO;
-    if (can_stop_answer(facts, call->words[1], &node, &advice, why) != Q_OK)
+    if (can_stop_answer(facts, call->words[1], &node, &advice, why) != Q_OK) {
+        gather_free(facts);
         return Q_ERR_NOT_FOUND;
+    }
     if (call->json)
         json_put_stop_advice(node, &advice, &out);
     else
         text_append(&out, "%s\n", words_unmark(advice.text));
+    gather_free(facts);
     return print(call, &out, (int)advice.answer);
 }
 

@@ -180,6 +180,7 @@ enum q_err run_serve(struct call *call, struct q_failure *why)
         if (!pass_on(channel, &out))
             break;
     }
+    gather_free(collector.facts);
     q_buf_fini(&out);
     call->exit_status = end_http(http);
     return Q_OK;
