@@ -166,7 +166,21 @@ static void on_acquire_done(struct arbiter *a, const struct arbiter_event *event
 
 /* ---- the step ---- */
 
-static void on_time(struct arbiter *a)
+/*
+ * Ends the sessions that were closed during this step. Ending a session makes its cluster decide again, which
+ * may add another session to the list.
+ */
+static void end_closed_sessions(struct arbiter *a)
+{
+    while (a->doomed != NULL) {
+        struct session *session = a->doomed;
+
+        a->doomed = session->next_doomed;
+        session_end(a, session, ARBITER_GONE_SEND_FAILED);
+    }
+}
+
+static void handle_deadlines(struct arbiter *a)
 {
     struct deadline *first = deadline_heap_first(&a->deadlines);
 
@@ -182,6 +196,15 @@ static void on_time(struct arbiter *a)
         first = deadline_heap_first(&a->deadlines);
     }
     session_expire_uninitialised(a);
+}
+
+/* Does all that is due. That can take several rounds, because the end of a session may end a grant too. */
+static void on_time(struct arbiter *a)
+{
+    while (arbiter_deadline_ms(a) <= a->now_ms) {
+        handle_deadlines(a);
+        end_closed_sessions(a);
+    }
 }
 
 static void on_connected(struct arbiter *a, const struct arbiter_event *event)
@@ -307,16 +330,7 @@ void arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, st
     a->wall_s = event->wall_s;
     a->out = out;
     dispatch(a, event);
-    /*
-     * End the sessions that were closed during this step. Ending a session makes its cluster decide again,
-     * which may add another session to the list.
-     */
-    while (a->doomed != NULL) {
-        struct session *session = a->doomed;
-
-        a->doomed = session->next_doomed;
-        session_end(a, session, ARBITER_GONE_SEND_FAILED);
-    }
+    end_closed_sessions(a);
     delivery_finish_step(a);
     a->out = NULL;
 }
