@@ -142,6 +142,15 @@ static void test_liveness_deadline(void)
     result(fails_on_time(60000, -1), "nor do another cluster's longer timeouts", "it was excused");
 }
 
+/* In this seed, a check of LIVENESS falls into the handover at the end of an extended lease. */
+static void test_late_handover(void)
+{
+    struct campaign campaign = {.first = 11578, .last = 11578, .jobs = 1, .several = true};
+    bool good = campaign_run(&campaign);
+
+    result(good, "the vote may move when an extended lease ends", campaign.failure);
+}
+
 static void test_determinism(uint64_t first, uint64_t last)
 {
     static struct world world;
@@ -339,6 +348,7 @@ int tap_run(void)
     test_stale(slow || is_short ? 200 : 2000);
     test_ride();
     test_liveness_deadline();
+    test_late_handover();
     test_determinism(1, slow ? 10 : 60);
     test_canon(slow || is_short ? 83 : 7);
     if (!slow) { /* mutations test the checkers, for which one build is enough */

@@ -429,6 +429,7 @@ static void print_counts(const struct campaign *campaign)
         [COUNT_HANDED_BACK] = "the current nodes handed back",
         [COUNT_CONFIRMED_OFF] = "a node confirmed to be off",
         [COUNT_RESUMED] = "the only holders back after a restart",
+        [COUNT_HANDOVER] = "a late handover excused",
     };
 
     for (unsigned i = 0; i < COUNT_KINDS; i++) {

@@ -66,4 +66,16 @@ bool check_recovered(const struct sim_cluster *cluster, char *why, size_t size);
  */
 bool check_winner(const struct sim_cluster *cluster, char *why, size_t size);
 
+/* Returns whether several sides could be quorate, and an extended lease may override their ranking. */
+bool check_lease_may_decide(const struct sim_cluster *cluster);
+
+#define CHECK_HANDOVER_MS 1000
+
+/*
+ * Returns whether the vote may be moving between the sides of a cluster that had recovered. A side that has
+ * won by an absent node's extended lease loses to a higher rank when that lease ends. ORDER then demands a
+ * moment in which neither side is quorate. Each cluster is excused once, for CHECK_HANDOVER_MS.
+ */
+bool check_excuse_handover(struct sim_cluster *cluster);
+
 #endif

@@ -190,6 +190,25 @@ static bool lease_decides(const struct sim_cluster *cluster, const struct side *
     return false;
 }
 
+bool check_lease_may_decide(const struct sim_cluster *cluster)
+{
+    struct side sides[SIM_NODES_MAX];
+    unsigned count = candidates(cluster, sides, find_sides(cluster, sides));
+
+    return count >= 2 && lease_decides(cluster, sides, count);
+}
+
+bool check_excuse_handover(struct sim_cluster *cluster)
+{
+    struct world *world = cluster->world;
+
+    if (cluster->recovered_by_lease && cluster->handover_until_ms == 0) {
+        cluster->handover_until_ms = world->now_ms + CHECK_HANDOVER_MS;
+        world->counts[COUNT_HANDOVER]++;
+    }
+    return world->now_ms < cluster->handover_until_ms;
+}
+
 bool check_winner(const struct sim_cluster *cluster, char *why, size_t size)
 {
     struct side sides[SIM_NODES_MAX];

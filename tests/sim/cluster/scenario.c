@@ -87,9 +87,11 @@ static bool look_at_recovery(struct sim_cluster *cluster)
     char why[160] = "";
 
     if (check_recovered(cluster, why, sizeof why) && check_winner(cluster, why, sizeof why)) {
+        cluster->recovered_by_lease = check_lease_may_decide(cluster);
         return true;
     }
-    if (took_ms > scenario_recovery_bound_ms(cluster) && !waits_for_silent_loser(cluster)) {
+    if (took_ms > scenario_recovery_bound_ms(cluster) && !waits_for_silent_loser(cluster) &&
+        !check_excuse_handover(cluster)) {
         scenario_note_state(world);
         world_fail(world, "LIVENESS", "%llu ms after the last fault: %s", (unsigned long long)took_ms, why);
     }

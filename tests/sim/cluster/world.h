@@ -469,6 +469,8 @@ struct sim_cluster {
      * act.
      */
     uint64_t healed_ms;
+    bool recovered_by_lease;    /* check_lease_may_decide() held when it was last seen recovered */
+    uint64_t handover_until_ms; /* the end of the one handover that LIVENESS excuses, or 0 before it */
     struct synchrony_log *logs;
     /* Since when the nodes' reports to the arbiter have contradicted each other, or 0 if they agree. */
     uint64_t contradiction_ms;
@@ -576,6 +578,7 @@ enum sim_count {
     COUNT_STALE,       /* a node was refused, and did lack a protected write */
     COUNT_HANDED_BACK, /* a winner shut down at once, so the previous nodes were current again */
     COUNT_RESUMED,     /* RESUME applied to a restart or a takeover */
+    COUNT_HANDOVER,    /* LIVENESS excused a handover at the end of an extended lease */
     COUNT_KINDS
 };
 
