@@ -502,6 +502,10 @@ def fresh():
     watchdogs()
 
 
+def pacemaker_has_quorum():
+    return "partition with quorum" in output("crm_mon -1")
+
+
 def pacemaker():
     section("Pacemaker")
     journal = Journal()
@@ -509,7 +513,7 @@ def pacemaker():
     check(
         show("corosync", "Id") == "corosync-core.service" and active("corosync") == "active", "it has our core under it"
     )
-    holds("it sees quorum", lambda: "partition with quorum" in output("crm_mon -1"), 3 * DEADLINE_S)
+    holds("it sees quorum", pacemaker_has_quorum, 3 * DEADLINE_S)
     quiet("corosync", journal)
     before = pid("pacemaker")
     does("systemctl restart corosync")
@@ -518,6 +522,8 @@ def pacemaker():
         lambda: active("pacemaker") == "active" and pid("pacemaker") not in (0, before),
         3 * DEADLINE_S,
     )
+    # Pacemaker can miss a SIGTERM in its first milliseconds, and then keeps running. It does so over either core.
+    holds("it sees quorum again", pacemaker_has_quorum, 3 * DEADLINE_S)
     does("systemctl stop corosync")
     check(active("pacemaker") == "inactive", "stopping the core has stopped Pacemaker first", active("pacemaker"))
 
