@@ -110,13 +110,31 @@ static const struct cluster *cluster_of(const struct state *state, const struct 
     return arbiter_find_cluster(state->arbiter, (struct wire_bytes){(const uint8_t *)name, strlen(name)});
 }
 
+static bool is_closed_in_this_step(const struct state *state, const struct device *device)
+{
+    for (size_t i = 0; i < state->actions.count; i++) {
+        const struct arbiter_action *action = actions_at(&state->actions, i);
+
+        if (action->type == ARBITER_ACT_CLOSE && action->conn == device->id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * Asserts that no connected device outside the receiver's ring holds an ACK, unless the ring is a majority.
+ *
+ * The verdict is read after the step. If a late timer has also closed the receiver's connection, the verdict
+ * behind the ACK is gone, and perhaps its cluster too. The simulator's rule ORDER has no such gap.
  */
 static void check_ack(struct state *state, const struct device *device)
 {
     const struct cluster *cluster = cluster_of(state, device);
 
+    if (is_closed_in_this_step(state, device)) {
+        return;
+    }
     assert(cluster != NULL);
     if (cluster->algorithm == WIRE_ALGORITHM_TEST || cluster->verdict.rank == VERDICT_MAJORITY) {
         return;
