@@ -8,6 +8,7 @@
 
 #include "tests/sim/cluster/campaign.h"
 #include "tests/sim/cluster/canon.h"
+#include "tests/sim/cluster/check.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
 #include "tests/sim/cluster/node.h"
@@ -149,6 +150,27 @@ static void test_late_handover(void)
     bool good = campaign_run(&campaign);
 
     result(good, "the vote may move when an extended lease ends", campaign.failure);
+    result(campaign.runs_with[COUNT_HANDOVER] == 1, "and that handover is counted",
+           "this seed no longer has a late handover");
+}
+
+/* Tests the checker itself. It may excuse only one short handover, and only after an extended lease. */
+static void test_handover_is_bounded(void)
+{
+    static struct world world;
+    struct sim_cluster *cluster;
+
+    world_init(&world);
+    world_reset(&world, 1, false);
+    cluster = add_pair(&world, 10000);
+    result(!check_excuse_handover(cluster), "without a lease, no handover is excused", "it was excused");
+    cluster->recovered_by_lease = true;
+    result(check_excuse_handover(cluster), "with a lease, the first handover is", "it was not excused");
+    world.now_ms += 1000;
+    result(!check_excuse_handover(cluster), "but only for a second", "it was excused");
+    world.now_ms += 60000;
+    result(!check_excuse_handover(cluster), "and no later handover is", "it was excused");
+    world_fini(&world);
 }
 
 static void test_determinism(uint64_t first, uint64_t last)
@@ -349,6 +371,7 @@ int tap_run(void)
     test_ride();
     test_liveness_deadline();
     test_late_handover();
+    test_handover_is_bounded();
     test_determinism(1, slow ? 10 : 60);
     test_canon(slow || is_short ? 83 : 7);
     if (!slow) { /* mutations test the checkers, for which one build is enough */
