@@ -161,6 +161,8 @@ json_t *instances_list(const struct state *state)
         json_object_set_new(instance, "promoted", json_boolean(resource_is_promoted(resource)));
         json_object_set_new(instance, "failed", json_boolean(resource_has_failed(resource)));
         json_object_set_new(instance, "unmanaged", json_boolean(xml_has(resource, "managed", "false")));
+        if (resource_full_role(state, resource) == ROLE_PROMOTED)
+            json_object_set_new(instance, "promotable", json_true());
         if (state_host_of(state, place) == NULL)
             json_object_set_new(instance, "remote", json_true());
         if (is_unmonitored(state, place))

@@ -88,7 +88,7 @@ json_t *roles_list(const xmlNodeSet *resources, const char *except)
 
 /* ---- what the administrator wants ---- */
 
-static enum role full_role(const struct state *state, const xmlNode *resource)
+enum role resource_full_role(const struct state *state, const xmlNode *resource)
 {
     if (is_bundled(resource) &&
         xml_exists(state->cib, PROMOTABLE_BUNDLES "[@id='%s']", resource_service(resource).text))
@@ -128,7 +128,7 @@ static enum role wanted_role(const struct state *state, const xmlNode *resource)
         strcmp(cib_meta(state, resource, "promoted-max"), "0") == 0 ||
         strcmp(cib_meta(state, resource, "master-max"), "0") == 0)
         return ROLE_STARTED;
-    return full_role(state, resource);
+    return resource_full_role(state, resource);
 }
 
 /*
@@ -254,7 +254,7 @@ static json_t *find_off_on_purpose(const struct state *state, const json_t *role
             const xmlNode *resource = state->resources->nodeTab[i];
             enum role role = roles_get(roles, resource_service(resource).text);
 
-            if (role >= full_role(state, resource) || xml_has(resource, "orphaned", "true"))
+            if (role >= resource_full_role(state, resource) || xml_has(resource, "orphaned", "true"))
                 continue;
             if (role >= wanted_role(state, resource) || find_excuse(resource, off, excused) != NULL ||
                 (may_guess && is_left_alone(state, resource)))
@@ -288,7 +288,7 @@ static json_t *find_awaited(const struct state *state, const json_t *roles)
         for (int i = 0; i < state->resources->nodeNr; i++) {
             const xmlNode *resource = state->resources->nodeTab[i];
 
-            if (roles_get(roles, resource_service(resource).text) < full_role(state, resource))
+            if (roles_get(roles, resource_service(resource).text) < resource_full_role(state, resource))
                 inherit_with_parents(waiting, resource, find_excuse(resource, waiting, dependents));
         }
     }

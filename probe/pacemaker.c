@@ -450,22 +450,6 @@ static const char *make_forecast(const void *context, json_t *issues)
     return simulate_losses(state, issues) ? NULL : "Pacemaker's crm_simulate has failed.";
 }
 
-/*
- * Returns whether a resource other than DRBD is promoted. We cannot check the replicas of such a resource,
- * because only DRBD's promotion scores tell us how good a replica is.
- */
-static bool has_unchecked_replicas(const struct state *state)
-{
-    for (int i = 0; i < state->resources->nodeNr; i++) {
-        const xmlNode *resource = state->resources->nodeTab[i];
-
-        if (resource_is_promoted(resource) &&
-            strstr(xml_attribute(resource, "resource_agent"), "linbit:drbd") == NULL)
-            return true;
-    }
-    return false;
-}
-
 static void describe_state(struct state *state, json_t *answer)
 {
     const xmlNode *own;
@@ -479,9 +463,7 @@ static void describe_state(struct state *state, json_t *answer)
     if (own != NULL && state_is_in_maintenance(state, own))
         answer_set(answer, "without_quorum", "freeze");
     json_object_set_new(answer, "maintenance", json_boolean(state_is_in_maintenance(state, NULL)));
-    json_object_set_new(answer, "checked",
-                        json_sprintf("Pacemaker's scheduler says so, assuming that every start succeeds.%s",
-                                     has_unchecked_replicas(state) ? " Replication was not checked." : ""));
+    answer_set(answer, "checked", "Pacemaker's scheduler says so, assuming that every start succeeds.");
     json_object_set_new(answer, "nodes", list_nodes(state));
     json_object_set_new(answer, "services", instances_list(state));
     json_object_set_new(answer, "failures", instances_list_failures(state));

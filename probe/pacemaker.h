@@ -121,6 +121,9 @@ struct name resource_service(const xmlNode *resource);
 
 enum role { ROLE_STOPPED, ROLE_STARTED, ROLE_PROMOTED };
 
+/* Returns the highest role of the resource's service: ROLE_PROMOTED if it is promotable, else ROLE_STARTED. */
+enum role resource_full_role(const struct state *state, const xmlNode *resource);
+
 /*
  * Returns a new object that maps each working service to its highest role. Instances on the node `except` are
  * ignored; pass "" to count all nodes. All instances of a clone or bundle are one service.

@@ -12,6 +12,7 @@
 #include "quorate/logic/status/screen.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/doctor/outages.h"
+#include "quorate/logic/doctor/replication.h"
 #include "quorate/logic/words/service_history.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
@@ -256,6 +257,7 @@ static json_t *services(const struct facts *facts)
     q_json_set(&object, "manager", text(facts->services.manager));
     q_json_set(&object, "problem", text(facts->services.problem));
     q_json_set(&object, "rule", text(rule));
+    q_json_set(&object, "replication", text(replication_describe_unchecked(facts).text));
     q_json_set(&object, "nodes", array);
     q_json_set(&object, "list", service_rows(facts));
     return object;

@@ -21,6 +21,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/doctor/findings.c \
 	quorate/logic/doctor/findings_text.c \
 	quorate/logic/doctor/outages.c \
+	quorate/logic/doctor/replication.c \
 	quorate/logic/doctor/rescue.c \
 	quorate/logic/doctor/silences.c \
 	quorate/logic/doctor/takeover.c \

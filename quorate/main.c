@@ -83,7 +83,7 @@ static enum q_err run_can_stop(struct call *call, struct q_failure *why)
 
     if (ask(call, GATHER_SHUTDOWN, &facts, why) != Q_OK)
         return Q_ERR_IO;
-    if (can_stop_answer(facts, call->words[1], &node, &advice, why) != Q_OK) {
+    if (can_stop_answer(facts, call->words[1], call->replication_ok, &node, &advice, why) != Q_OK) {
         gather_free(facts);
         return Q_ERR_NOT_FOUND;
     }
@@ -142,8 +142,9 @@ static const struct command commands[] = {
      .options = {FORMAT, DATA},
      .notes = EXIT_BY_FINDINGS},
     {"can-stop", "[NODE]", "whether this host, or NODE, can be shut down now", run_can_stop, 0, 1,
-     .options = {FORMAT, DATA},
+     .options = {{"--replication-ok", "the promotable resources' replicas have been checked"}, FORMAT, DATA},
      .notes = "NODE may also be the word arbiter.\n"
+              "To check replicas, see " Q_DOCDIR "/howto/replicated-data.md.\n"
               "Exit status: 0 yes, 1 no, 2 unknown, 3 wrong usage or error."},
     {"notify", "[URL]", "send a message when a problem begins or ends", run_notify, 0, 1,
      .options = {{"--test", "send a test message to all targets and hooks"},
@@ -276,6 +277,7 @@ static const struct command *parse(int argc, char **argv, struct call *call, str
         {0, "data", .text = &call->data, .min = 1, .expected = "is not a directory"},
         {0, "format", .json = &call->json},
         {0, "timeout", OPTION_SECONDS(&call->timeout_ms)},
+        {0, "replication-ok", .flag = &call->replication_ok},
         {0, "listen", .text = &call->serve.listen},
         {0, "public", .flag = &call->serve.is_public},
         {0, "user", .text = &call->serve.user},

@@ -196,6 +196,8 @@ struct service_summary {
     uint64_t nodes[INSTANCE_STATE_COUNT];
     /* The service works only if an instance is promoted. */
     bool needs_promotion;
+    /* The service has a promoted role, even if no instance has that role now, or should have it. */
+    bool is_promotable;
     bool is_disabled;
     /* The manager remembers a failure of this service. */
     bool has_failure;

@@ -117,8 +117,11 @@ static bool add_instance(json_t *json, struct decoder *decoder)
                                  .node_bit = bit_of(report, node)};
     COPY(instance->name, name);
     report->service_count++;
-    return read_instance_state(json, instance) && instance->summary != SERVICES_NO_INDEX &&
-           (instance->node < report->node_count || is_remote);
+    if (instance->summary == SERVICES_NO_INDEX)
+        return false;
+    if (is_promoted || json_is_true(json_object_get(json, "promotable")))
+        report->summaries[instance->summary].is_promotable = true;
+    return read_instance_state(json, instance) && (instance->node < report->node_count || is_remote);
 }
 
 static bool add_issue(json_t *json, struct decoder *decoder)

@@ -50,7 +50,7 @@ struct notify_options {
 /* A parsed command line. */
 struct call {
     uint32_t timeout_ms; /* how long to wait for a daemon's answer */
-    bool json, help;
+    bool json, help, replication_ok;
     const char *data;         /* the data directory, or NULL */
     const char *const *words; /* the command and its arguments, then NULL */
     int argument_count;

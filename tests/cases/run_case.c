@@ -198,8 +198,11 @@ static void run_can_stop(char **words)
     const struct node_facts *node;
     struct stop_advice advice;
     struct q_failure why;
+    bool replication_ok = words[0] != NULL && strcmp(words[0], "--replication-ok") == 0;
 
-    if (can_stop_answer(&facts, words[0], &node, &advice, &why) != Q_OK) {
+    if (replication_ok)
+        words++;
+    if (can_stop_answer(&facts, words[0], replication_ok, &node, &advice, &why) != Q_OK) {
         put_refusal(&why);
         return;
     }

@@ -278,10 +278,17 @@ def test_forecast_says_whether_a_replica_would_be_promoted(probe, case, question
     _check(probe, case, forecast=question)
 
 
-def test_answer_says_when_replication_was_not_checked(probe):
-    for resources, is_checked in ((PROMOTABLE, False), (DRBD, True)):
-        answer = probe(resources, ids=(1, 2), then=_scores(10000, 1000))
-        assert ("Replication was not checked." in answer["checked"]) != is_checked
+@_cases(
+    plain_clone=(f'<clone id="c">{PLAIN}</clone>', [], False),
+    promoted=(PROMOTABLE, _scores(10, 5), True),
+    drbd=(DRBD, _scores(10000, 10000), True),
+    no_primary=(PROMOTABLE, ["crm_resource -r db-clone --meta -p target-role -v Unpromoted"], True),
+    group=(f'<clone id="c">{meta("c", promotable="true")}<group id="g">{PLAIN}</group></clone>', [], True),
+)
+def test_instances_of_a_promotable_resource_are_marked_in_either_role(probe, case):
+    resources, then, is_promotable = case
+    instances = probe(resources, ids=(1, 2), then=then)["services"]
+    assert [one.get("promotable", False) for one in instances] == [is_promotable] * 2
 
 
 @_cases(

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/replication.h"
 #include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/words/served.h"
@@ -256,8 +257,29 @@ static void can_stop_host(const struct facts *facts, struct stop_advice *advice)
                                                : "The arbiter on this host does not answer.");
 }
 
-enum q_err can_stop_answer(const struct facts *facts, const char *word, const struct node_facts **node,
-                           struct stop_advice *advice, struct q_failure *why)
+/*
+ * Turns a Yes into Unknown if the node runs a promotable service. This comes after all other objections, so
+ * that --replication-ok is advised only where it leads to a Yes.
+ */
+static void doubt_replication(const struct facts *facts, const struct node_facts *node,
+                              struct stop_advice *advice)
+{
+    struct words names = replication_list_promotable(facts, node);
+
+    if (advice->answer != CAN_STOP_YES || names.count == 0)
+        return;
+    *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = ""};
+    SAY(advice->text,
+        "Unknown. Quorum and the placement of the services are fine, but the replication of %s is not "
+        "checked. "
+        "Stopping %s could lose or block writes. Check that the replica confirms a write, and that %s is not "
+        "the only synchronous standby; the guide \"Replicated data\" has the commands. Then add "
+        "`--replication-ok`.",
+        names.text, node->name, node->name);
+}
+
+enum q_err can_stop_answer(const struct facts *facts, const char *word, bool replication_ok,
+                           const struct node_facts **node, struct stop_advice *advice, struct q_failure *why)
 {
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
     bool means_arbiter = word != NULL && strcmp(word, "arbiter") == 0;
@@ -271,5 +293,7 @@ enum q_err can_stop_answer(const struct facts *facts, const char *word, const st
         can_stop_host(facts, advice);
     else
         can_stop_node(facts, *node, advice);
+    if (*node != NULL && !replication_ok)
+        doubt_replication(facts, *node, advice);
     return Q_OK;
 }

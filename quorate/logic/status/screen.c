@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/text.h"
+#include "quorate/logic/doctor/replication.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/words/served.h"
@@ -159,6 +160,7 @@ static void put_votes(const struct facts *facts, const struct headline *headline
 static void put_outlook(const struct facts *facts, struct q_buf *out)
 {
     char text[OUTLOOK_TEXT_SIZE], rule[FACTS_WHY_SIZE] = "";
+    struct words unchecked = replication_describe_unchecked(facts);
 
     outlook_summary(facts, "\n", text, sizeof(text));
     services_rule(facts, rule, sizeof(rule));
@@ -166,6 +168,8 @@ static void put_outlook(const struct facts *facts, struct q_buf *out)
         stale_add_rule(facts, rule, sizeof(rule));
     if (rule[0] != '\0')
         SAY(text, "\n%s", rule);
+    if (facts->core.quorate && unchecked.text[0] != '\0')
+        SAY(text, "\n%s", unchecked.text);
     put_paragraph(text, out);
 }
 

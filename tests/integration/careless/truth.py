@@ -66,7 +66,10 @@ def _patch(day):
     """Reboots each machine in turn, as the guides say. Nothing may be louder than the default priority."""
     for machine in day.site.machines:
         day.tell(f"{machine.name} is rebooted")
-        check(day.wait(_FAILOVER_S, lambda m=machine: m.quorate("can-stop").status == 0), f'"Yes" on {machine.name}')
+        check(
+            day.wait(_FAILOVER_S, lambda m=machine: m.quorate("can-stop", "--replication-ok").status == 0),
+            f'"Yes" on {machine.name}',
+        )
         check(day.shut_down(machine), f"{machine.name} shuts down")
         day.wait(4 * BOOT_S)
         day.boot(machine)
@@ -116,7 +119,7 @@ def _take_at_its_word(day, chance):
         promise = f'a power cut of {victim.name} after "healthy" on {healthy[0].name}'
         day.tell(promise)
         day.power_off(victim)
-    elif victim := next((node for node in nodes if node.quorate("can-stop").status == 0), None):
+    elif victim := next((node for node in nodes if node.quorate("can-stop", "--replication-ok").status == 0), None):
         promise = f'a shutdown of {victim.name} after "Yes"'
         day.tell(promise)
         check(day.shut_down(victim), f"{promise} hangs")

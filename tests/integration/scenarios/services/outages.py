@@ -122,9 +122,12 @@ def test_outage_without_fencing__is_reported_and_the_remedy_ends_it(lab):
 def test_outage_without_primary__is_reported_with_its_cause(lab):
     """The replica may not be promoted."""
     _, _, one, two = _start(lab, PROMOTABLE)
-    wait_says(two, "Yes.", "Another node can take db (promoted).", command="can-stop")
+    wait_says(two, "Yes.", "Another node can take db (promoted).", command="can-stop --replication-ok")
+    for node in (one, two):
+        admin.quorate(node, "can-stop", status=2, says=["replication of db is not checked", "--replication-ok"])
+    wait_says(one, "The replication of db is not checked.")
     _run(one, "crm_attribute -N n1 -l reboot -n master-db --update=-INFINITY")
-    wait_says(two, "No. db (promoted) would have nowhere to run", command="can-stop")
+    wait_says(two, "No. db (promoted) would have nowhere to run", command="can-stop --replication-ok")
     doctor.wait_finding(one, "no_takeover", "If n2 failed, db (promoted) would")
     _run(two, "crm_attribute -N n2 -n standby -v on")
     wait_says(one, "db is down.", "n2 cannot take services: it is in standby.")

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Says what is known, and what is not, about the replicas of the services' data. Pure.
+ *
+ * A promotion score can justify a No, but never a Yes. When only the replication link fails, the agents of
+ * DRBD and PostgreSQL keep the replica's score for about a minute, and those of Redis and MySQL keep it for
+ * good. Only a write that the replica confirms shows that replication works, and only the administrator can
+ * make one (docs/howto/replicated-data.md).
+ */
+#ifndef QUORATE_QUORATE_LOGIC_REPLICATION_H
+#define QUORATE_QUORATE_LOGIC_REPLICATION_H
+
+#include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/words.h"
+
+/*
+ * Lists the promotable services that have an instance on `node`, in either role. With NULL, the instance may
+ * be on any node.
+ */
+struct words replication_list_promotable(const struct facts *facts, const struct node_facts *node);
+
+/* Returns the status line that names the services whose replication is not checked, or "" if there are none. */
+struct words replication_describe_unchecked(const struct facts *facts);
+
+#endif
