@@ -11,6 +11,7 @@ probe_quorate_services_SOURCES = \
 	probe/outages.c \
 	probe/pacemaker.c \
 	probe/proxmox.c \
+	probe/replicas.c \
 	probe/sbd.c \
 	probe/simulate.c \
 	probe/xml.c

@@ -26,7 +26,6 @@
 #define FENCE_DEVICES                                                                                        \
     RESOURCES "//primitive[" FENCE_AGENT " or @template=" RESOURCES "/template[" FENCE_AGENT "]/"            \
               "@id]" ENABLED
-#define DRBD RESOURCES "//primitive[@provider='linbit' and @type='drbd']"
 
 /* The XPath of all resources except fence devices, in crm_mon's output. */
 #define SERVICES "resources//resource[not(starts-with(@resource_agent, 'stonith:'))]"
@@ -162,6 +161,20 @@ void fencing_add_issues(const struct state *state, json_t *answer);
  */
 bool fencing_forecast(const struct state *state, json_t *issues);
 #define FENCER_SILENT "Pacemaker's fencer does not answer stonith_admin."
+
+/* ---- replicas.c ---- */
+
+/* Returns whether the promotion score of an element of state->places says that it may lack writes. */
+bool replica_has_bad_score(const struct state *state, const xmlNode *place);
+
+/*
+ * Returns the ID of the constraint by which DRBD's fence handler keeps the resource from being promoted on
+ * other nodes, or NULL. The text belongs to `cib`.
+ */
+const char *replica_find_constraint(xmlDoc *cib, const xmlNode *resource);
+
+/* Removes all constraints of DRBD's fence handler from a copy of the CIB. */
+void replica_remove_constraints(xmlDoc *cib);
 
 /* ---- simulate.c ---- */
 

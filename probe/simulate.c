@@ -13,7 +13,8 @@
 
 /* The limit on simulated transitions. Some moves take several, and a few configurations never settle. */
 #define TRANSITIONS_MAX 4
-#define DRBD_GOOD_SCORE 1000
+/* A promotion score that no common agent exceeds for a healthy replica. */
+#define GOOD_SCORE "10000"
 
 /* Simulates transitions on the CIB file until it is stable. Returns the roles_list(), or NULL on failure. */
 static json_t *settle(const char *path, const char *except, int transitions)
@@ -83,25 +84,22 @@ static void request_shutdown(xmlNode *node_state)
     set_node_attribute(node_state, "shutdown", now);
 }
 
-/*
- * Forbids the promotion of DRBD on nodes without good data, and adds those resources to the set `lagging`.
- * The DRBD agent gives such nodes a small positive score, so the scheduler would try a promotion that fails.
- */
-static void rule_out_bad_replicas(xmlDoc *cib, json_t *lagging)
+/* Replaces the promotion score of each instance whose data may be out of date. */
+static void replace_bad_scores(const struct state *state, xmlDoc *cib, const char *score)
 {
-    static const char prefix[] = "master-";
-    xmlNodeSet *pairs = xml_select(cib, "/cib/status//nvpair[starts-with(@name, 'master-')]");
+    xmlNodeSet *states = xml_select(cib, "/cib/status/node_state");
 
-    for (int i = 0; i < pairs->nodeNr; i++) {
-        const char *name = xml_attribute(pairs->nodeTab[i], "name") + strlen(prefix);
+    for (int i = 0; i < state->places->nodeNr; i++) {
+        const xmlNode *place = state->places->nodeTab[i];
+        xmlNode *node_state = xml_find(states, "uname", xml_attribute(place, "name"));
+        char attribute[2 * SERVICES_TEXT_SIZE];
 
-        if (cib_score(xml_attribute(pairs->nodeTab[i], "value")) < DRBD_GOOD_SCORE &&
-            xml_exists(cib, DRBD "[@id='%s']", name)) {
-            set_attribute(pairs->nodeTab[i], "value", "-INFINITY");
-            set_add(lagging, name);
-        }
+        if (node_state == NULL || !replica_has_bad_score(state, place))
+            continue;
+        snprintf(attribute, sizeof(attribute), "master-%s", xml_attribute(place->parent, "id"));
+        set_node_attribute(node_state, attribute, score);
     }
-    xmlXPathFreeNodeSet(pairs);
+    xmlXPathFreeNodeSet(states);
 }
 
 static json_t *roles_without(const struct state *state, xmlDoc *cib, const char *path, const char *node)
@@ -170,7 +168,15 @@ struct outcome {
      * are no such instances.
      */
     json_t *at_best;
+    /* The roles after the loss, assuming that all replicas are good. It is NULL unless a bad one matters. */
+    json_t *if_replicated;
 };
+
+/* Returns whether `roles`, which may be NULL, give the service the role that it had before the loss. */
+static bool keeps_role(const struct outcome *outcome, const json_t *roles, const char *service)
+{
+    return roles_get(roles, service) >= roles_get(outcome->before, service);
+}
 
 /*
  * Repeats the simulation for outcome->at_best. An agent sets its promotion score when it is started, but the
@@ -196,11 +202,56 @@ static json_t *roles_at_best(const struct state *state, xmlDoc *cib, const char 
     return roles;
 }
 
+/* Repeats the simulation for outcome->if_replicated. */
+static json_t *roles_if_replicated(const struct state *state, xmlDoc *cib, const char *path, const char *node)
+{
+    xmlDoc *copy = xmlCopyDoc(cib, true);
+    json_t *roles;
+
+    replace_bad_scores(state, copy, GOOD_SCORE);
+    replica_remove_constraints(copy);
+    roles = roles_without(state, copy, path, node);
+    xmlFreeDoc(copy);
+    return roles;
+}
+
 /*
- * Adds an issue for each service that has a lower role after the loss of `node`. Unmanaged services already
- * have an issue, so they are skipped, except in the forecast for a shutdown.
+ * Adds an issue for each service that is lost with `node`, and has a bad replica on another available node.
+ * Returns a new set of these services.
  */
-static void add_losses(const struct state *state, const struct outcome *outcome, const json_t *lagging,
+static json_t *add_bad_replicas(const struct state *state, xmlDoc *cib, const struct outcome *outcome,
+                                const char *node, json_t *issues)
+{
+    json_t *services = json_object();
+
+    for (int i = 0; i < state->places->nodeNr; i++) {
+        const xmlNode *place = state->places->nodeTab[i];
+        struct name service = resource_service(place->parent);
+        const char *constraint;
+        json_t *issue;
+
+        if (keeps_role(outcome, outcome->after, service.text) || set_has(services, service.text))
+            continue;
+        if (xml_has(place, "name", node) ||
+            state_why_unavailable(state, state_host_of(state, place)).text != NULL)
+            continue;
+        constraint = replica_find_constraint(cib, place->parent);
+        if (constraint == NULL && !replica_has_bad_score(state, place))
+            continue;
+        issue = issue_new(service.text, "replica", node, true);
+        answer_set(issue, "constraint", constraint);
+        json_array_append_new(issues, issue);
+        set_add(services, service.text);
+    }
+    return services;
+}
+
+/*
+ * Adds an issue for each service that has a lower role after the loss of `node`. It skips the services that
+ * are `reported` for their replicas, and those that are lost only because they follow one of these.
+ * Unmanaged services already have an issue, so they are skipped too, except in the forecast for a shutdown.
+ */
+static void add_losses(const struct state *state, const struct outcome *outcome, const json_t *reported,
                        const char *node, json_t *issues)
 {
     const char *name;
@@ -208,18 +259,36 @@ static void add_losses(const struct state *state, const struct outcome *outcome,
 
     json_object_foreach(outcome->before, name, role)
     {
-        const char *cause = "scheduler";
+        const char *cause = keeps_role(outcome, outcome->at_best, name) ? "maybe_score" : "scheduler";
 
-        if (roles_get(outcome->after, name) >= roles_get(outcome->before, name))
+        if (keeps_role(outcome, outcome->after, name) || set_has(reported, name) ||
+            keeps_role(outcome, outcome->if_replicated, name))
             continue;
-        if (set_has(lagging, name))
-            cause = "replica";
-        else if (roles_get(outcome->at_best, name) >= roles_get(outcome->before, name))
-            cause = "maybe_score";
         if (forecast_is_for("shutdown") ||
             !xml_has(xml_find(state->resources, "id", name), "managed", "false"))
             issue_add(issues, name, cause, node, roles_get(outcome->after, name) == ROLE_STARTED);
     }
+}
+
+/* Simulates the loss of one node, and adds the issues. Returns false if the simulation has failed. */
+static bool try_node(const struct state *state, xmlDoc *cib, const char *path, const char *node,
+                     json_t *before, json_t *issues)
+{
+    struct outcome outcome = {.before = before, .after = roles_without(state, cib, path, node)};
+    json_t *reported;
+
+    if (outcome.after == NULL)
+        return false;
+    outcome.at_best = roles_at_best(state, cib, path, node, &outcome);
+    reported = add_bad_replicas(state, cib, &outcome, node, issues);
+    if (json_object_size(reported) > 0)
+        outcome.if_replicated = roles_if_replicated(state, cib, path, node);
+    add_losses(state, &outcome, reported, node, issues);
+    json_decref(reported);
+    json_decref(outcome.after);
+    json_decref(outcome.at_best);
+    json_decref(outcome.if_replicated);
+    return true;
 }
 
 /* Simulates the loss of each online member, after letting pending starts and moves complete. */
@@ -228,27 +297,20 @@ static bool try_each_node(const struct state *state, const char *path, json_t *i
     json_t *before = settle(path, "", TRANSITIONS_MAX);
     xmlDoc *cib = xmlReadFile(path, NULL, PARSE_OPTIONS);
     bool has_worked = before != NULL && cib != NULL;
-    json_t *lagging = json_object();
 
+    /*
+     * Count a promotion of old data as a loss. DRBD's agent gives a disconnected replica a positive score, so
+     * the scheduler would promote it.
+     */
     if (has_worked)
-        rule_out_bad_replicas(cib, lagging);
+        replace_bad_scores(state, cib, "-INFINITY");
     for (int i = 0; has_worked && json_object_size(before) > 0 && i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
-        const char *name = xml_attribute(node, "name");
-        struct outcome outcome = {.before = before};
 
-        if (!xml_has(node, "type", "member") || !xml_has(node, "online", "true"))
-            continue;
-        outcome.after = roles_without(state, cib, path, name);
-        outcome.at_best = roles_at_best(state, cib, path, name, &outcome);
-        has_worked = outcome.after != NULL;
-        if (has_worked)
-            add_losses(state, &outcome, lagging, name, issues);
-        json_decref(outcome.after);
-        json_decref(outcome.at_best);
+        if (xml_has(node, "type", "member") && xml_has(node, "online", "true"))
+            has_worked = try_node(state, cib, path, xml_attribute(node, "name"), before, issues);
     }
     xmlFreeDoc(cib);
-    json_decref(lagging);
     json_decref(before);
     return has_worked;
 }

@@ -64,19 +64,19 @@ xmlNode *xml_find(const xmlNodeSet *set, const char *name, const char *value)
     return NULL;
 }
 
-bool xml_exists(xmlDoc *document, const char *format, ...)
+xmlNode *xml_first(xmlDoc *document, const char *format, ...)
 {
     va_list arguments;
     xmlNodeSet *set;
     char *path;
-    bool found;
+    xmlNode *found;
 
     va_start(arguments, format);
     if (vasprintf(&path, format, arguments) < 0)
         exit(EXIT_FAILURE);
     va_end(arguments);
     set = xml_select(document, path);
-    found = set->nodeNr > 0;
+    found = set->nodeNr > 0 ? set->nodeTab[0] : NULL;
     xmlXPathFreeNodeSet(set);
     free(path);
     return found;

@@ -32,8 +32,11 @@ bool xml_is_element(const xmlNode *element, const char *name);
  */
 xmlNodeSet *xml_select(xmlDoc *document, const char *path);
 
+/* Returns the first node that an XPath, given in printf style, selects. Returns NULL if there is none. */
+xmlNode *xml_first(xmlDoc *document, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
 /* Returns whether an XPath, given in printf style, selects anything. */
-bool xml_exists(xmlDoc *document, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define xml_exists(...) (xml_first(__VA_ARGS__) != NULL)
 
 /* Returns the first element whose attribute has this value, or NULL. */
 xmlNode *xml_find(const xmlNodeSet *set, const char *name, const char *value);

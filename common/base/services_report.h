@@ -83,8 +83,10 @@ enum service_cause {
     /* No fence device is meant for the node. */
     CAUSE_UNFENCEABLE,
 
-    /* The forecast's reasons why the service would be lost with the node. */
+    /* Only the node is known to have the service's current data. */
     CAUSE_REPLICA,
+
+    /* The forecast's reasons why the service would be lost with the node. */
     CAUSE_SCHEDULER,
     CAUSE_RULE,
     CAUSE_STORAGE,
@@ -168,6 +170,8 @@ struct service {
     enum service_cause cause;
     /* For how long the service has not been running. */
     uint32_t pending_s;
+    /* For CAUSE_REPLICA: the ID of the constraint that DRBD's fence handler has placed, or "". */
+    char constraint[2 * SERVICES_NAME_SIZE];
 };
 
 /* The latest failure of a service on one node, as long as the manager remembers it. */

@@ -124,6 +124,17 @@ static bool add_instance(json_t *json, struct decoder *decoder)
     return read_instance_state(json, instance) && (instance->node < report->node_count || is_remote);
 }
 
+/* Reads the members that only the issues about replication have. */
+static bool read_replication(json_t *json, struct service *issue)
+{
+    const char *constraint = "";
+
+    if (json_unpack(json, "{s?s}", "constraint", &constraint) != 0)
+        return false;
+    COPY(issue->constraint, constraint);
+    return true;
+}
+
 static bool add_issue(json_t *json, struct decoder *decoder)
 {
     /* In the order of enum service_cause. */
@@ -158,7 +169,7 @@ static bool add_issue(json_t *json, struct decoder *decoder)
             report->summaries[issue->summary].awaited = find_summary(decoder, awaited);
     }
     report->issue_count++;
-    return true;
+    return read_replication(json, issue);
 }
 
 /*

@@ -262,7 +262,7 @@ def _scores(first, second):
 
 @pytest.mark.parametrize("question", ["shutdown", "failure"])
 @_cases(
-    banned=_case(["db* scheduler n1"], PROMOTABLE, *_scores(10, "-INFINITY")),
+    banned=_case(["db* replica n1"], PROMOTABLE, *_scores(10, "-INFINITY")),
     single_instance=_case(
         ["db* maybe_score n1", "web maybe_score n1"],
         PROMOTABLE.replace("<nvpair", '<nvpair id="max" name="clone-max" value="1"/><nvpair') + dummy("web"),
@@ -272,10 +272,48 @@ def _scores(first, second):
     ),
     low_score=_case([], PROMOTABLE, *_scores(10, 5)),
     drbd_resynchronises=_case(["db* replica n1"], DRBD, *_scores(10000, 10)),
-    drbd_up_to_date=_case([], DRBD, *_scores(10000, 1000)),
+    drbd_disconnected=_case(["db* replica n1"], DRBD, *_scores(10000, 1000)),
+    drbd_up_to_date=_case([], DRBD, *_scores(10000, 10000)),
 )
 def test_forecast_says_whether_a_replica_would_be_promoted(probe, case, question):
     _check(probe, case, forecast=question)
+
+
+_FOLLOWER = COLOCATION.replace('"db"', '"db-clone" with-rsc-role="Promoted"')
+_HANDLER = """<rsc_location id="drbd-fence-by-handler-r0-db-clone" rsc="db-clone"><rule id="r" role="Master"
+score="-INFINITY"><expression id="e" attribute="#uname" operation="ne" value="n1"/></rule></rsc_location>"""
+_OWN_SCORES = """<template id="t" class="ocf" provider="linbit" type="drbd"><instance_attributes id="i">
+<nvpair id="a" name="adjust_master_score" value="0 1 50 100"/></instance_attributes></template>"""
+_DERIVED_DRBD = _OWN_SCORES + PROMOTABLE.replace('class="ocf" provider="pacemaker" type="Stateful"', 'template="t"')
+
+
+@_cases(
+    follower=_case(["db* replica n1"], DRBD + dummy("web"), *_scores(10000, 1000), constraints=_FOLLOWER),
+    unrelated=_case(
+        ["db* replica n1", "web scheduler n1"], DRBD + dummy("web"), *_scores(10000, 1000), constraints=_ban("web", 2)
+    ),
+    outdated_without_score=_case(["db* replica n1"], DRBD, _set(1, "master-db", 10000), SETTLE),
+    own_scores_connected=_case([], _DERIVED_DRBD, *_scores(100, 100)),
+    own_scores_disconnected=_case(["db* replica n1"], _DERIVED_DRBD, *_scores(100, 50)),
+    permanent_score=_case(
+        ["db* replica n1"],
+        PROMOTABLE,
+        _set(1, "master-db", 1001),
+        "crm_attribute -N n2 -n master-db --update=-1000",
+        SETTLE,
+    ),
+    one_good_of_four=_case([], DRBD, *_scores(10000, 1000), _set(4, "master-db", 10000), ids=(1, 2, 3, 4)),
+    none_good_of_four=_case(["db* replica n1"], DRBD, *_scores(10000, 1000), ids=(1, 2, 3, 4)),
+)
+def test_bad_replica_is_reported_once_for_its_resource(probe, case):
+    _check(probe, case, forecast="shutdown")
+
+
+@_cases(disconnected=1000, left_over=10000)
+def test_constraint_of_the_drbd_fence_handler_is_named(probe, case):
+    answer = probe(DRBD + dummy("web"), (1, 2), _scores(10000, case), "shutdown", constraints=_HANDLER + _FOLLOWER)
+    found = [(one["name"], one["cause"], one["constraint"]) for one in answer["issues"]]
+    assert found == [("db", "replica", "drbd-fence-by-handler-r0-db-clone")]
 
 
 @_cases(

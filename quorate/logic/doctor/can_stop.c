@@ -11,13 +11,10 @@
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
 
-/*
- * Adds an objection to the advice. "No" overrides "unknown", which overrides "yes". If the answer does not
- * change, the earlier reason is kept.
- */
+/* Adds an objection to the advice. Unless it makes the answer worse, the earlier reason is kept. */
 static void object(struct stop_advice *advice, enum can_stop answer, const char *why)
 {
-    if (advice->answer == CAN_STOP_NO || advice->answer == answer)
+    if (!can_stop_is_worse(answer, advice->answer))
         return;
     advice->answer = answer;
     advice->command = "";
@@ -40,6 +37,21 @@ static bool may_run_unseen_services(const struct facts *facts, const struct node
     return weight.is_known ? weight.value > 0 : report->has_weight;
 }
 
+/*
+ * Returns whether the services and their data would survive the node's shutdown, and explains that in `why`.
+ * A doubt about the data is always told, because moving the services by hand would not remove it.
+ */
+static enum can_stop find_harm(const struct facts *facts, const struct node_facts *node, struct words *why)
+{
+    struct words placement_text = {0};
+    enum can_stop data = replication_can_stop(facts, node, why);
+    enum can_stop placement = takeover_find(facts, node, &placement_text);
+
+    if (data == CAN_STOP_YES || placement != CAN_STOP_YES)
+        words_continue(why->text, sizeof(why->text), placement_text.text);
+    return can_stop_is_worse(placement, data) ? placement : data;
+}
+
 static void consider_services(const struct facts *facts, const struct node_facts *node,
                               struct stop_advice *advice)
 {
@@ -55,7 +67,7 @@ static void consider_services(const struct facts *facts, const struct node_facts
      */
     if (report->is_stopped && report->has_weight && report->weight == 0 && node->id == facts->core.own_id)
         return;
-    answer = takeover_find(facts, node, &why);
+    answer = find_harm(facts, node, &why);
     if (answer != CAN_STOP_YES) {
         object(advice, answer, why.text);
     } else if (may_run_unseen_services(facts, node)) {

@@ -94,6 +94,8 @@ check_function check_service_down, check_service_pending, check_service_stopped,
     check_node_unavailable, check_maintenance, check_cannot_fence, check_fence_device_failed;
 /* Adds advice on how to tell Pacemaker that `node` is off, with a warning about the danger of doing so. */
 void say_how_to_fence(const char *node, struct finding *f);
+/* replication.c */
+check_function check_replication;
 /* takeover.c */
 check_function check_takeover;
 

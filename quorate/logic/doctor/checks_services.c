@@ -5,6 +5,7 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/outages.h"
+#include "quorate/logic/doctor/replication.h"
 #include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
@@ -377,6 +378,8 @@ enum absence absence_of_service(const struct facts *facts, enum check_id check, 
         state = outages_state(facts, &report->summaries[i]);
         if (state == SERVICE_DISABLED)
             return ABSENCE_REMOVED;
+        if (check == CHECK_REPLICATION && state == SERVICE_RUNNING)
+            return replication_absence(facts, i);
         return state == SERVICE_RUNNING ? ABSENCE_FIXED : ABSENCE_UNKNOWN;
     }
     return strcmp(report->manager, name) == 0 ? ABSENCE_FIXED : ABSENCE_REMOVED;

@@ -138,6 +138,8 @@ static const struct check {
     {CHECK_NO_FENCE_DEVICE, "no_fence_device", check_fence_device, SEVERITY_WARNING, .needs = NEEDS_PROBE},
     {CHECK_FENCE_DEVICE_FAILED, "fence_device_failed", check_fence_device_failed, SEVERITY_WARNING,
      .subject = SUBJECT_SERVICE},
+    {CHECK_REPLICATION, "replication", check_replication, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
+     .needs = NEEDS_FORECAST},
     {CHECK_NO_TAKEOVER, "no_takeover", check_takeover, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
      .follows = {CHECK_NODE_MISSING, CHECK_NO_FENCE_DEVICE, CHECK_MAINTENANCE, CHECK_NODE_UNAVAILABLE},
      .needs = NEEDS_FORECAST},

@@ -10,6 +10,7 @@
 #ifndef QUORATE_QUORATE_LOGIC_REPLICATION_H
 #define QUORATE_QUORATE_LOGIC_REPLICATION_H
 
+#include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/words.h"
 
@@ -21,5 +22,16 @@ struct words replication_list_promotable(const struct facts *facts, const struct
 
 /* Returns the status line that names the services whose replication is not checked, or "" if there are none. */
 struct words replication_describe_unchecked(const struct facts *facts);
+
+/*
+ * Returns whether what the probe has seen of the replicas allows a member to be shut down. Unless it does,
+ * appends the reason to `why`. No silence changes the answer, because the services would not merely stop:
+ * they might go on with old data.
+ */
+enum can_stop replication_can_stop(const struct facts *facts, const struct node_facts *node,
+                                   struct words *why);
+
+/* Says why the check "replication" has no finding for the running service with this index in `summaries`. */
+enum absence replication_absence(const struct facts *facts, uint32_t summary);
 
 #endif

@@ -11,7 +11,6 @@
 
 static const char *const blockers[] = {
     [CAUSE_SCHEDULER] = "Pacemaker's scheduler finds no other place",
-    [CAUSE_REPLICA] = "no other node has up-to-date data",
     [CAUSE_RULE] = "a strict HA rule or a restricted group allows no other available node",
     [CAUSE_STORAGE] = "a disk is neither shared with the node that would take over, nor replicated to it",
     [CAUSE_MAYBE_RULE] = "an HA rule applies that Quorate does not evaluate",
@@ -81,7 +80,7 @@ static void say_unavailable(const struct facts *facts, const char *names, const 
 
 static bool is_blocker(const struct service *issue)
 {
-    return issue->cause >= CAUSE_REPLICA;
+    return issue->cause >= CAUSE_SCHEDULER;
 }
 
 static bool is_doubt(const struct service *issue)
@@ -146,10 +145,6 @@ bool check_takeover(const struct facts *facts, struct finding *f)
     say_blocker(issue, &why);
     SAY(f->title, "%s %s not fail over", words_name(issue->name).text, is_doubt(issue) ? "might" : "would");
     SAY(f->what, "If %s failed, %s", node->name, why.text);
-    if (issue->cause == CAUSE_REPLICA) {
-        remedy_add(f, "Run `drbdadm status` to see whether the data is being copied.");
-        return true;
-    }
     if (issue->cause == CAUSE_SCHEDULER)
         remedy_add(f, "Run `crm_simulate -LSs --node-fail %s` to see why.", words_shell(node->name).text);
     else if (issue->cause == CAUSE_MAYBE_SCORE)

@@ -83,6 +83,12 @@ uint32_t outlook_countdown_s(const struct facts *facts);
 /* The values are the exit statuses of `quorate can-stop`. */
 enum can_stop { CAN_STOP_YES, CAN_STOP_NO, CAN_STOP_UNKNOWN };
 
+/* Returns whether `answer` overrides `other`. "No" overrides "unknown", which overrides "yes". */
+static inline bool can_stop_is_worse(enum can_stop answer, enum can_stop other)
+{
+    return answer != other && (answer == CAN_STOP_NO || other == CAN_STOP_YES);
+}
+
 struct stop_advice {
     enum can_stop answer;
     char text[OUTLOOK_TEXT_SIZE]; /* one line, which begins with "Yes.", "No." or "Unknown." */
