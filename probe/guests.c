@@ -111,10 +111,14 @@ static void apply_rules(const struct cluster *cluster, struct guest *guest)
 
 /* ---- disks and devices ---- */
 
-/*
- * Returns the nodes that have a replica of the guest. If the guest has moved to the target of a replication
- * job, the job runs in reverse, so the replica is on the job's source.
- */
+const char *guests_job_target(const json_t *job, const char *node)
+{
+    if (has_flag(job, "disable") || set_has(job, "remove_job"))
+        return NULL;
+    return text(job, has(job, "target", node) ? "source" : "target");
+}
+
+/* Returns the available nodes to which the guest is replicated. */
 static uint64_t replicas_of(const struct cluster *cluster, const struct guest *guest)
 {
     uint64_t nodes = 0;
@@ -123,9 +127,8 @@ static uint64_t replicas_of(const struct cluster *cluster, const struct guest *g
 
     json_object_foreach(cluster->replication, id, job)
     {
-        if (atol(id) == atol(guest_id(guest->name)) && !has_flag(job, "disable") &&
-            !set_has(job, "remove_job"))
-            nodes |= nodes_in(cluster, text(job, has(job, "target", guest->node) ? "source" : "target"));
+        if (atol(id) == atol(guest_id(guest->name)) && guests_job_target(job, guest->node) != NULL)
+            nodes |= nodes_in(cluster, guests_job_target(job, guest->node));
     }
     return nodes;
 }

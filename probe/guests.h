@@ -23,6 +23,12 @@ bool guests_migrate_at_shutdown(void);
  */
 json_t *guests_read_sections(const char *path);
 
+/*
+ * Returns the node to which a job of replication.cfg copies a guest that is on `node`. If the guest has moved
+ * to the job's target, the job runs in reverse. Returns NULL if the job is disabled or being removed.
+ */
+const char *guests_job_target(const json_t *job, const char *node);
+
 /* Returns the string under `key`, or "" if there is none. */
 static inline const char *text(const json_t *object, const char *key)
 {

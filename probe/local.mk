@@ -7,6 +7,7 @@ probe_quorate_services_SOURCES = \
 	probe/forecast.c \
 	probe/guests.c \
 	probe/instances.c \
+	probe/jobs.c \
 	probe/main.c \
 	probe/outages.c \
 	probe/pacemaker.c \

@@ -14,6 +14,7 @@
 #include "common/base/well_known.h"
 #include "common/os/file.h"
 #include "probe/guests.h"
+#include "probe/jobs.h"
 
 /*
  * These files show running guests, and only root can create them. Proxmox itself looks for an abstract
@@ -360,6 +361,8 @@ static void describe_state(const struct state *state, json_t *answer)
     json_object_set_new(answer, "issues", list_issues(state));
     if (!uses_ha(state))
         return;
+    jobs_add_issues(text(state->members, "nodename"), json_object_get(state->guests, "ids"),
+                    json_object_get(state->ha, "service_status"), json_object_get(answer, "issues"));
     json_object_set_new(answer, "shutdown_waits", json_boolean(guests_migrate_at_shutdown()));
     forecast_describe(answer, 0, guests_forecast, answer);
     if (written != NULL && json_integer_value(written) < time(NULL) - MASTER_SILENT_S)

@@ -85,6 +85,12 @@ enum service_cause {
 
     /* Only the node is known to have the service's current data. */
     CAUSE_REPLICA,
+    /* A replication job of Proxmox VE has failed at its latest run, or has not yet succeeded on the node. */
+    CAUSE_JOB_BEHIND,
+    /* The file with the job's state is damaged. */
+    CAUSE_JOB_UNREADABLE,
+    /* The job runs on another node, and only that node has its state. */
+    CAUSE_JOB_UNSEEN,
 
     /* The forecast's reasons why the service would be lost with the node. */
     CAUSE_SCHEDULER,
@@ -142,6 +148,17 @@ enum service_state {
 /* The states' names in JSON, metrics and the history, followed by NULL. */
 extern const char *const service_state_names[];
 
+/* A replication job of Proxmox VE. */
+struct replication_job {
+    char id[24];
+    /* The node that has the replica, as an index into `nodes`. */
+    uint32_t target;
+    /* How many runs in a row have failed. */
+    uint32_t fail_count;
+    /* When the last successful run began, in seconds since 1970, or 0. */
+    int64_t last_sync;
+};
+
 /* One instance of a service or, with a cause, one issue. */
 struct service {
     char name[SERVICES_NAME_SIZE];
@@ -172,6 +189,8 @@ struct service {
     uint32_t pending_s;
     /* For CAUSE_REPLICA: the ID of the constraint that DRBD's fence handler has placed, or "". */
     char constraint[2 * SERVICES_NAME_SIZE];
+    /* For the causes CAUSE_JOB_*: the job. */
+    struct replication_job job;
 };
 
 /* The latest failure of a service on one node, as long as the manager remembers it. */

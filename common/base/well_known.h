@@ -9,6 +9,7 @@
 
 #define PROXMOX "/etc/pve"                    /* the mount point of the cluster's file system */
 #define PROXMOX_FILE PROXMOX "/corosync.conf" /* Proxmox copies it to COROSYNC_CONF on every node */
+#define PROXMOX_JOB_STATES "/var/lib/pve-manager/pve-replication-state.json"
 #define PROXMOX_LOCKS PROXMOX "/priv/lock"
 
 #endif

@@ -125,24 +125,32 @@ static bool add_instance(json_t *json, struct decoder *decoder)
 }
 
 /* Reads the members that only the issues about replication have. */
-static bool read_replication(json_t *json, struct service *issue)
+static bool read_replication(json_t *json, const struct services_report *report, struct service *issue)
 {
-    const char *constraint = "";
+    const char *constraint = "", *job = "", *target = NULL;
+    json_int_t fail_count = 0, last_sync = 0;
 
-    if (json_unpack(json, "{s?s}", "constraint", &constraint) != 0)
+    if (json_unpack(json, "{s?s, s?s, s?s}", "constraint", &constraint, "job", &job, "target", &target) !=
+            0 ||
+        json_unpack(json, "{s?I, s?I}", "fail_count", &fail_count, "last_sync", &last_sync) != 0)
         return false;
     COPY(issue->constraint, constraint);
-    return true;
+    COPY(issue->job.id, job);
+    issue->job.target = services_node_index(report, target);
+    issue->job.fail_count = (uint32_t)fail_count;
+    issue->job.last_sync = last_sync;
+    return fail_count >= 0 && fail_count <= UINT32_MAX && last_sync >= 0;
 }
 
 static bool add_issue(json_t *json, struct decoder *decoder)
 {
     /* In the order of enum service_cause. */
     static const char *const causes[] = {
-        "failed",      "blocked",        "unfenced",    "unplaced", "starting",  "restarting",
-        "no_manager",  "maybe_intended", "fails_often", "banned",   "unmanaged", "fence_device",
-        "unfenceable", "replica",        "scheduler",   "rule",     "storage",   "policy",
-        "maybe_rule",  "maybe_local",    "maybe_score", NULL};
+        "failed",         "blocked",      "unfenced",       "unplaced",    "starting",
+        "restarting",     "no_manager",   "maybe_intended", "fails_often", "banned",
+        "unmanaged",      "fence_device", "unfenceable",    "replica",     "job_behind",
+        "job_unreadable", "job_unseen",   "scheduler",      "rule",        "storage",
+        "policy",         "maybe_rule",   "maybe_local",    "maybe_score", NULL};
     struct services_report *report = decoder->report;
     struct service *issue = &report->issues[report->issue_count];
     const char *name, *cause, *node = NULL, *awaited = NULL;
@@ -169,7 +177,7 @@ static bool add_issue(json_t *json, struct decoder *decoder)
             report->summaries[issue->summary].awaited = find_summary(decoder, awaited);
     }
     report->issue_count++;
-    return read_replication(json, issue);
+    return read_replication(json, report, issue);
 }
 
 /*

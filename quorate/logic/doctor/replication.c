@@ -1,7 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/doctor/replication.h"
 
+#include <inttypes.h>
+
+#include "common/base/text.h"
+#include "common/base/well_known.h"
 #include "quorate/logic/words/services.h"
+
+/*
+ * From this many failures in a row, a job counts as broken. A job also fails when its target reboots, and
+ * Proxmox VE then tries again after 5 minutes, and after 10 more.
+ */
+#define JOB_FAILURES_MANY 3
+
+static bool is_about_replication(const struct service *issue)
+{
+    return issue->cause >= CAUSE_REPLICA && issue->cause <= CAUSE_JOB_UNSEEN;
+}
 
 /* ---- what is not checked ---- */
 
@@ -25,12 +40,30 @@ struct words replication_list_promotable(const struct facts *facts, const struct
     return words_list(&names, "and");
 }
 
+static bool has_unseen_job(const struct facts *facts, const struct node_facts *node)
+{
+    const struct services_report *report = &facts->services;
+    const struct services_node *place = services_node(facts, node);
+
+    for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
+        if (one->cause == CAUSE_JOB_UNSEEN && &report->nodes[one->node] == place)
+            return true;
+    }
+    return false;
+}
+
 struct words replication_describe_unchecked(const struct facts *facts)
 {
-    struct words promotable = replication_list_promotable(facts, NULL), line = {0};
+    struct words promotable = replication_list_promotable(facts, NULL), sources, line = {0};
+    bool is_source[FACTS_NODES_MAX] = {false};
 
+    for (uint32_t i = 0; i < facts->core.node_count; i++)
+        is_source[i] = has_unseen_job(facts, &facts->core.nodes[i]);
+    sources = words_chosen(&facts->core, is_source, "and");
     if (promotable.count > 0)
         SAY(line.text, "The replication of %s is not checked.", promotable.text);
+    else if (sources.count > 0)
+        SAY(line.text, "To check the replication jobs of %s, run `quorate` there.", sources.text);
     return line;
 }
 
@@ -53,22 +86,69 @@ static void describe_replica(const struct services_report *report, const struct 
                   "connected, and both disks are UpToDate.");
 }
 
-/* Words an issue about replication, and returns whether its node can stop. Any other issue gives a Yes. */
-static enum can_stop describe(const struct facts *facts, const struct service *issue, struct finding *f)
+static void describe_job(const struct facts *facts, const struct service *issue, struct finding *f)
 {
-    if (issue->cause != CAUSE_REPLICA)
-        return CAN_STOP_YES;
-    describe_replica(&facts->services, issue, f);
-    return CAN_STOP_NO;
+    const struct replication_job *job = &issue->job;
+    struct words guest = words_name(issue->name),
+                 target = words_name(facts->services.nodes[job->target].name);
+
+    if (issue->cause == CAUSE_JOB_UNREADABLE) {
+        SAY(f->what, "It is unknown whether %s is replicated, because " PROXMOX_JOB_STATES " is damaged.",
+            guest.text);
+    } else if (job->fail_count == 0) {
+        SAY(f->what, "%s is not known to have been replicated to %s yet.", guest.text, target.text);
+    } else {
+        SAY(f->what, "The replication of %s to %s has failed %" PRIu32 " time%s.", guest.text, target.text,
+            job->fail_count, words_plural(job->fail_count));
+        if (job->last_sync == 0)
+            SAY(f->what, " It is not known to have ever succeeded.");
+        else if (job->last_sync < facts->now)
+            SAY(f->what, " The replica is %s old.",
+                text_duration((uint64_t)(facts->now - job->last_sync)).text);
+    }
+    remedy_add(f, "Check `pvesr status`, fix any error, and run `pvesr schedule-now %s`.",
+               words_shell(job->id).text);
+}
+
+/* Writes f->what and f->remedy for an issue about replication. */
+static void describe(const struct facts *facts, const struct service *issue, struct finding *f)
+{
+    if (issue->cause == CAUSE_REPLICA) {
+        describe_replica(&facts->services, issue, f);
+    } else if (issue->cause == CAUSE_JOB_UNSEEN) {
+        SAY(f->what, "Only %s knows whether the replication of its guests works.",
+            words_name(facts->services.nodes[issue->node].name).text);
+        remedy_add(f, "Run `quorate can-stop` there.");
+    } else {
+        describe_job(facts, issue, f);
+    }
+}
+
+static bool is_target_online(const struct facts *facts, const struct replication_job *job)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        if (services_node(facts, &facts->core.nodes[i]) == &facts->services.nodes[job->target])
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the issue shows that replication is broken, rather than merely not known to work. */
+static bool is_broken(const struct facts *facts, const struct service *issue)
+{
+    if (issue->cause == CAUSE_JOB_BEHIND)
+        return issue->job.fail_count >= JOB_FAILURES_MANY && is_target_online(facts, &issue->job);
+    return issue->cause == CAUSE_REPLICA;
 }
 
 bool check_replication(const struct facts *facts, struct finding *f)
 {
     const struct service *issue = f->subject.service;
 
-    if (!facts->core.quorate || describe(facts, issue, f) != CAN_STOP_NO)
+    if (!facts->core.quorate || (!is_broken(facts, issue) && issue->cause != CAUSE_JOB_UNREADABLE))
         return false;
     SAY(f->title, "The replica of %s may be out of date", words_name(issue->name).text);
+    describe(facts, issue, f);
     return true;
 }
 
@@ -76,33 +156,24 @@ enum can_stop replication_can_stop(const struct facts *facts, const struct node_
                                    struct words *why)
 {
     const struct services_report *report = &facts->services;
-    enum can_stop worst = CAN_STOP_YES;
+    const struct service *worst = NULL;
     struct finding reason = {0};
-    struct word_list names = {0};
-    const char *previous = "";
+    uint32_t count = 0;
 
     for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
-        struct finding found = {0};
-        enum can_stop answer;
-
-        if (services_node(facts, node) != &report->nodes[one->node])
+        if (!is_about_replication(one) || services_node(facts, node) != &report->nodes[one->node])
             continue;
-        answer = describe(facts, one, &found);
-        if (answer == CAN_STOP_YES)
-            continue;
-        if (can_stop_is_worse(answer, worst)) {
-            worst = answer;
-            reason = found;
-        }
-        if (strcmp(one->name, previous) != 0)
-            words_list_add(&names, words_name(one->name).text);
-        previous = one->name;
+        count++;
+        if (worst == NULL || (is_broken(facts, one) && !is_broken(facts, worst)))
+            worst = one;
     }
-    words_continue(why->text, sizeof(why->text), reason.what);
-    words_continue(why->text, sizeof(why->text), reason.remedy.text);
-    if (names.count > 1)
-        SAY(why->text, " In all, the replicas of %s are in doubt.", words_list(&names, "and").text);
-    return worst;
+    if (worst == NULL)
+        return CAN_STOP_YES;
+    describe(facts, worst, &reason);
+    SAY(why->text, "%s %s", reason.what, reason.remedy.text);
+    if (count > 1 && worst->cause != CAUSE_JOB_UNSEEN)
+        SAY(why->text, " In all, %" PRIu32 " replicas are in doubt.", count);
+    return is_broken(facts, worst) ? CAN_STOP_NO : CAN_STOP_UNKNOWN;
 }
 
 enum absence replication_absence(const struct facts *facts, uint32_t summary)
@@ -110,6 +181,11 @@ enum absence replication_absence(const struct facts *facts, uint32_t summary)
     const struct services_report *report = &facts->services;
     uint64_t nodes = 0;
 
+    for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
+        /* If the guest has moved, its new node watches the job from now on. */
+        if (is_about_replication(one) && strcmp(one->name, report->summaries[summary].name) == 0)
+            return one->cause == CAUSE_JOB_UNSEEN ? ABSENCE_REMOVED : ABSENCE_UNKNOWN;
+    }
     for (const struct service *one = report->services; one < report->services + report->service_count;
          one++) {
         if (one->summary == summary && one->state == INSTANCE_RUNNING &&

@@ -20,7 +20,7 @@
  */
 struct words replication_list_promotable(const struct facts *facts, const struct node_facts *node);
 
-/* Returns the status line that names the services whose replication is not checked, or "" if there are none. */
+/* Returns the status line that says which replication this node does not check, or "". */
 struct words replication_describe_unchecked(const struct facts *facts);
 
 /*

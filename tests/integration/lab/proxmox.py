@@ -183,6 +183,16 @@ class Proxmox:
         return node.host.start(["/usr/bin/sh", "-c", script.format(name[3:])], log="guest")
 
     @staticmethod
+    def write_job_states(node: Node, states: Any) -> None:
+        """Write the node's own record of its replication jobs: a text, a value for JSON, or None for no file."""
+        path = node.host.path("lib", "pve-manager", "pve-replication-state.json")
+        path.parent.mkdir(exist_ok=True)
+        if states is None:
+            path.unlink(missing_ok=True)
+        else:
+            _replace(path, states if isinstance(states, str) else json.dumps(states))
+
+    @staticmethod
     def arm_watchdog(node: Node) -> None:
         """That happens on a node with HA guests, and also on HA's master, although that is not reset without quorum."""
         node.host.run(["/usr/bin/mkdir", "-p", "/run/watchdog-mux.active"], ok=True)

@@ -157,7 +157,15 @@ _REPLICATED = {_GUEST: "scsi0: tank:disk\n", _JOBS: "local: 101-0\n\ttarget n2\n
 _YES, _NO, _UNKNOWN = range(3)
 
 
+def _job(target="n2", **changes):
+    """The state of vm:101's job after a successful run, in the format of pve-guest-common 6."""
+    times = dict.fromkeys(("last_iteration", "last_try", "last_sync"), 1700000000)
+    state = {**times, "fail_count": 0, "duration": 2.5, "last_node": "n1", "storeid_list": ["tank"]}
+    return {"101": {f"local/{target}": state | changes}}
+
+
 def _check_guest(proxmox, node, cases):
+    proxmox.write_job_states(node, _job())
     proxmox.write({**_MIGRATE, "ha/resources.cfg": "vm: 101\n"})
     guest = proxmox.start_guest(node, "vm:101", ha=True)
     wait_says(node, "Another node can take vm:101.", command="can-stop")
@@ -206,6 +214,43 @@ def test_proxmox_bound_guests__rules_disks_and_devices_prevent_a_takeover(lab):
         proxmox.write({"ha/manager_status": status, "ha/resources.cfg": f"vm: 101\n\tstate {wanted}\n"})
         found = re.findall(r"(service_\w+) vm:101", doctor.quorate(two, "doctor").out)
         assert found == ([finding] if finding else []), f"{state}, and should be {wanted}"
+
+
+@pytest.mark.ci
+def test_proxmox_replication__only_a_job_that_has_succeeded_gives_a_yes(lab):
+    """Each state of a job gives its answer on the guest's node. The target can stop, and refers to the source."""
+    _, proxmox, one, two = _start(lab)
+    guest = _check_guest(proxmox, one, ())
+    failing, shared = _job(fail_count=3, error="no space"), {_GUEST: "scsi0: nas:disk\n"}
+    for states, files, answer, warns in (
+        (_job(), {}, _YES, False),
+        (_job(last_sync="1700000000"), {}, _YES, False),
+        (_job(fail_count=2), {}, _UNKNOWN, False),
+        (failing, {}, _NO, True),
+        (_job(last_sync=0), {}, _UNKNOWN, False),
+        (_job("n3"), {}, _UNKNOWN, False),
+        (None, {}, _UNKNOWN, False),
+        ("", {}, _UNKNOWN, False),
+        ('{"101": {"local/n2": {"last_s', {}, _UNKNOWN, True),
+        ({"101": []}, {}, _UNKNOWN, True),
+        (_job(fail_count="many"), {}, _UNKNOWN, True),
+        (failing, {**shared, _JOBS: _REPLICATED[_JOBS] + "\tdisable\n"}, _YES, False),
+        (failing, {**shared, _JOBS: _REPLICATED[_JOBS] + "\tremove_job full\n"}, _YES, False),
+        (failing, {_JOBS: "local: 101-0\n\ttarget n1\n\tsource n2\n"}, _NO, True),
+    ):
+        lab.note(f"{states} {files}")
+        proxmox.write(_REPLICATED | files)
+        proxmox.write_job_states(one, states)
+        says = [] if answer == _YES else ["pvesr schedule-now 101-0"]
+        admin.quorate(one, "can-stop", "--replication-ok", status=answer, says=says)
+        assert ("pvesr status" in doctor.quorate(one, "--format=json").out) == warns
+    admin.quorate(two, "can-stop", "n1", status=_UNKNOWN, says=["Run quorate can-stop there."])
+    admin.quorate(two, "can-stop")
+    guest.kill()
+    proxmox.write({"ha/resources.cfg": "vm: 101\n\tstate stopped\n"})
+    admin.quorate(one, "can-stop", status=_NO, says=["has failed 3 times"])
+    proxmox.write({"ha/resources.cfg": "", "ha/manager_status": {"service_status": {"vm:7": {"node": "n2"}}}})
+    admin.quorate(one, "can-stop")
 
 
 def test_proxmox_bound_guests_of_four__takeover_is_certain_only_with_a_rule(lab):
