@@ -21,8 +21,8 @@ static const char *const blockers[] = {
 /* ---- one service ---- */
 
 /*
- * Returns whether this instance has to move if its node goes down. An instance of a clone does not have to
- * move if another available node runs the clone in the same role or a higher one.
+ * Returns whether this instance has to move if its node goes down. An instance of a clone or bundle does not have to
+ * move if another available node runs that service in the same role or a higher one.
  */
 static bool must_move(const struct services_report *report, const struct service *service)
 {
@@ -30,7 +30,7 @@ static bool must_move(const struct services_report *report, const struct service
          one++) {
         if (one->node != service->node && one->state != INSTANCE_FAILED &&
             one->is_promoted >= service->is_promoted && report->nodes[one->node].unavailable[0] == '\0' &&
-            strcmp(one->name, service->name) == 0)
+            one->summary == service->summary)
             return false;
     }
     return service->cause == CAUSE_NONE;
@@ -182,10 +182,12 @@ static bool is_unmanaged(const struct facts *facts, const struct service *servic
     return service->is_unmanaged && must_move(&facts->services, service) && !may_stop(facts, service);
 }
 
-static bool has_blocker(const struct services_report *report, const struct service *service)
+static bool has_blocker(const struct services_report *report, const struct service *instance)
 {
+    const char *name = report->summaries[instance->summary].name;
+
     for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
-        if (is_blocker(one) && one->node == service->node && strcmp(one->name, service->name) == 0)
+        if (is_blocker(one) && one->node == instance->node && strcmp(one->name, name) == 0)
             return true;
     }
     return false;
