@@ -472,7 +472,7 @@ static void describe_state(struct state *state, json_t *answer)
     fencing_add_issues(state, answer);
     if (!state_can_act(state))
         answer_set(answer, "forecast_problem", "Pacemaker has no quorum, or no designated controller.");
-    else if (xml_find(state->nodes, "unclean", "true") == NULL)
+    else if (!xml_exists(state->status, "/*/nodes/node[@type='member' and @unclean='true']"))
         forecast_describe(answer, digest_of(state), make_forecast, state);
 }
 

@@ -3,6 +3,7 @@
 
 import json
 import pathlib
+import re
 import shlex
 import subprocess
 import time
@@ -57,8 +58,8 @@ def probe_fixture(tmp_path):
         cib = pathlib.Path(tmp_path, "cib.xml")
         cib.write_text(pacemaker.cib(ids, resources, **more), encoding="ascii")
         run([*SETTLE.split(), "--quorum=true", *(f"--node-up=n{i}" for i in ids)])
-        # The simulator takes a guest node for a member of the cluster.
-        cib.write_text("".join(line for line in cib.read_text().splitlines(True) if '<node id="b-0"' not in line))
+        # The simulator takes a guest or remote node for a member of the cluster.
+        cib.write_text(re.sub('<node id="(b-0|r1)".*', "", cib.read_text()))
         for command in then:
             run(shlex.split(command.replace("NOW", str(int(time.time())))))
         return json.loads(run([PROBE], **({"QUORATE_FORECAST": forecast} if forecast else {})))
@@ -113,7 +114,29 @@ def test_running_resources_determine_the_weight(probe, case):
 
 def test_bundle_counts_for_its_host(probe):
     bundle = f"""<bundle id="b"><podman image="i"/><network control-port="3121"/>{dummy("a", priority=2)}</bundle>"""
-    assert probe(bundle, status=GUEST)["weight"] == 2 * PRIORITY + 3001
+    answer = probe(bundle, status=GUEST)
+    assert answer["weight"] == 2 * PRIORITY + 3001
+    assert not [one for one in answer["services"] if one.get("remote")]
+
+
+def _ask_with_remote_node(probe, *then):
+    """web runs on the remote node r1, whose connection is on n1. db is tied to n2."""
+    resources = '<primitive id="r1" class="ocf" provider="pacemaker" type="remote"/>' + DB_AND_WEB + FENCE_DEVICE
+    places = location("r1", "n1", 9) + location("web", "r1", 9) + _ban("db", 1) + location("db", "r1", "-INFINITY")
+    status = GUEST.replace("b-0", "r1")
+    return probe(resources, (1, 2), then, "shutdown", constraints=places, status=status, options=FENCING)
+
+
+def test_service_on_a_remote_node_is_marked_and_has_no_weight(probe):
+    answer = _ask_with_remote_node(probe)
+    assert [one["name"] for one in answer["services"] if one.get("remote")] == ["web"]
+    assert answer["weight"] == 1001
+    assert [(one["name"], one["node"]) for one in answer["issues"]] == [("db", "n2")]
+
+
+def test_other_services_keep_their_forecast_while_a_remote_node_is_unclean(probe):
+    answer = _ask_with_remote_node(probe, f"{INJECT} -i r1_monitor_30000@n1=1")
+    assert ("db", "scheduler") in [(one["name"], one["cause"]) for one in answer["issues"]]
 
 
 _GROUP = f'<group id="g">{dummy("a")}{dummy("b", **{"target-role": "Stopped"})}</group>'

@@ -97,6 +97,6 @@ void say_how_to_fence(const char *node, struct finding *f);
 /* replication.c */
 check_function check_replication;
 /* takeover.c */
-check_function check_takeover;
+check_function check_takeover, check_remote_service;
 
 #endif

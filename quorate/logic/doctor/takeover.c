@@ -156,6 +156,28 @@ bool check_takeover(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* Reports a service on a Pacemaker Remote node. The forecast and the checks of fencing cover only members. */
+bool check_remote_service(const struct facts *facts, struct finding *f)
+{
+    const struct services_report *report = &facts->services;
+    const struct service *instance = f->subject.service;
+
+    if (!facts->core.quorate || instance->cause != CAUSE_NONE || instance->state != INSTANCE_RUNNING ||
+        instance->node < report->node_count)
+        return false;
+    /* A bundle gets one finding, and not one for each of its parts. */
+    snprintf(f->subject.name, sizeof(f->subject.name), "%s", report->summaries[instance->summary].name);
+    SAY(f->title, "The failover of %s is not checked", words_name(f->subject.name).text);
+    SAY(f->what, "%s runs on a Pacemaker Remote node, so its failover is not checked.",
+        words_name(f->subject.name).text);
+    SAY(f->short_what, "It runs on a Pacemaker Remote node.");
+    remedy_add(f,
+               "Test that the remote node can be fenced, and that another node takes the service over. Then "
+               "run `quorate silence %s`.",
+               finding_id(f).text);
+    return true;
+}
+
 /* ---- a shutdown ---- */
 
 /* Returns whether the node's shutdown would wait for ever if this service could not leave. */
