@@ -93,9 +93,13 @@ static void describe_job(const struct facts *facts, const struct service *issue,
                  target = words_name(facts->services.nodes[job->target].name);
 
     if (issue->cause == CAUSE_JOB_UNREADABLE) {
-        SAY(f->what, "It is unknown whether %s is replicated, because " PROXMOX_JOB_STATES " is damaged.",
+        SAY(f->what, "The replication of %s cannot be checked, because " PROXMOX_JOB_STATES " is damaged.",
             guest.text);
-    } else if (job->fail_count == 0) {
+        remedy_add(f, "If `pvesr status` fails too, rename that file, and run `pvesr schedule-now %s`.",
+                   words_shell(job->id).text);
+        return;
+    }
+    if (job->fail_count == 0) {
         SAY(f->what, "%s is not known to have been replicated to %s yet.", guest.text, target.text);
     } else {
         SAY(f->what, "The replication of %s to %s has failed %" PRIu32 " time%s.", guest.text, target.text,
