@@ -178,7 +178,7 @@ static void add_start_order(const struct facts *facts, const struct node_facts *
     if (!facts->core.quorate)
         return;
     if (advice->answer != CAN_STOP_YES && 2 * current.count <= facts_count_configured(&facts->core))
-        stale_add_start_order(current, advice->text, sizeof(advice->text));
+        stale_add_start_order(current, stale_may_have_promotable(facts), advice->text, sizeof(advice->text));
     else if (advice->answer == CAN_STOP_YES && stale_rule_is_in_force(facts) &&
              facts_peer(&facts->core) != NULL)
         SAY(advice->text, " %s will be stale, and get no vote until it has rejoined.", node->name);

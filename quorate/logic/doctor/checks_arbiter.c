@@ -108,12 +108,13 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
     } else {
         say_where_it_listens(&facts->arbiter, f);
         SAY(f->what, "Cluster %s has vanished: none of its nodes is connected to this arbiter.", name.text);
-        SAY(f->short_remedy, "Check that they are switched on, and can reach this host.");
+        if (current.count == 0)
+            SAY(f->short_remedy, "Check that they are switched on, and can reach this host.");
         remedy_add(f, "Check that the nodes of %s are switched on, and run `quorate doctor` on one of them.",
                    name.text);
     }
-    stale_add_start_order(current, f->short_remedy, sizeof(f->short_remedy));
-    stale_add_start_order(current, f->remedy.text, sizeof(f->remedy.text));
+    stale_add_start_order(current, true, f->short_remedy, sizeof(f->short_remedy));
+    stale_add_start_order(current, true, f->remedy.text, sizeof(f->remedy.text));
     if (is_shut_down)
         remedy_add(f, "To keep the cluster off, run `quorate silence %s`.", finding_id(f).text);
     remedy_add(f, "If the cluster no longer uses this arbiter, run `quorate forget %s`.",

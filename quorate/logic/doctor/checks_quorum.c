@@ -8,6 +8,7 @@
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"
 
 #define CLUSTER_UNITS "pacemaker corosync corosync-qdevice"
@@ -227,18 +228,23 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
 }
 
 /*
- * Gives the steps of "Start a cluster that has stopped" in docs/howto/waiting.md. The units are disabled
+ * Gives the steps of "Start a cluster that has stopped" in docs/howto/replicated-data.md. The units are disabled
  * first, because Pacemaker fences its own node if a stop fails, and the node would then boot and rejoin.
  * The sync makes sure that this change survives if fencing cuts the power.
  */
 static void say_how_to_keep_out(const char *current, struct finding *f)
 {
+    remedy_add(f, "With Galera or DRBD's fence handler, start %s now: these agents wait for their peer.",
+               current);
     remedy_add(f,
-               "This node may be promoted if it meets %s too soon. To keep the latest data, run "
+               "Any other agent may promote this node if it meets %s too soon. So run "
                "`systemctl disable " CLUSTER_UNITS "; sync` here, and then `systemctl stop " CLUSTER_UNITS
                "`.",
                current);
-    remedy_add(f, "Start %s, and wait until the services have fully started there.", current);
+    remedy_add(f,
+               "Start %s, and wait until the services have fully started there. If they do not, repair what "
+               "`crm_mon -1rf` shows.",
+               current);
     remedy_add(f,
                "If this node crashed as the primary, save its data, check the data on %s, and only then "
                "rebuild this node's copy.",
@@ -250,7 +256,7 @@ static void say_how_to_end_stale_wait(const struct facts *facts, struct finding 
 {
     struct words current = words_field(&facts->core, facts->device.cause.line, "current");
 
-    if (facts->services.has_promotable)
+    if (stale_may_have_promotable(facts))
         say_how_to_keep_out(current.text, f);
     else
         remedy_add(f, "Switch %s on, or fix the network.", current.text);
@@ -284,7 +290,7 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
                    core->expected_votes - removed);
     } else if (fields_has_id(facts->device.cause.line, "current", core->own_id) && !facts->device.promised) {
         /*
-         * This node has the latest data, but its partition is too small. The other nodes are refused as
+         * This node had quorum last, but its partition is too small. The other nodes are refused as
          * stale.
          */
         say_what_helps(facts, lacking, f);
@@ -324,9 +330,10 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         struct words current = words_field(&facts->core, device->cause.line, "current");
 
         SAY(f->short_what, "The arbiter waits for %s, which may have newer data.", current.text);
-        if (facts->services.has_promotable)
+        if (stale_may_have_promotable(facts))
             SAY(f->short_remedy,
-                "Disable and then stop pacemaker, corosync and corosync-qdevice here, before you start %s.",
+                "Disable and then stop pacemaker, corosync and corosync-qdevice here, before you start "
+                "%s. " STALE_START_ALL,
                 current.text);
         else
             SAY(f->short_remedy, "Start %s.", current.text);

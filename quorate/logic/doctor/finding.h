@@ -46,7 +46,7 @@ enum remedy_action {
 
 struct remedy {
     enum remedy_action action;
-    char text[FACTS_WHY_SIZE];
+    char text[FACTS_WHY_SIZE + 512];
 };
 
 struct finding {

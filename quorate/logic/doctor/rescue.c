@@ -158,6 +158,10 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
     rescue->count = names.count;
     if (!core->quorate)
         stale_add_loss(facts, rescue->loss, sizeof(rescue->loss));
+    if (!core->quorate && stale_may_have_promotable(facts))
+        words_continue(rescue->loss, sizeof(rescue->loss),
+                       "This command gives quorum, not a primary. Galera and DRBD's fence handler may still "
+                       "wait for their peer.");
     if (device->connected && can_suffice && device->is_ours) {
         rescue->way = RESCUE_CONFIRM;
     } else if (device->connected && can_suffice) {

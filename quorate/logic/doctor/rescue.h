@@ -21,7 +21,7 @@ struct rescue {
     char ids[FACTS_WHY_SIZE];   /* the IDs of the nodes that are off, each preceded by a space */
     char names[FACTS_WHY_SIZE]; /* their names, such as "n3 and n4" */
     uint32_t count;
-    char loss[FACTS_WHY_SIZE];     /* which writes may be lost, or "" if no loss is known */
+    char loss[FACTS_WHY_SIZE];     /* what the command means for the data, or "" */
     char text[2 * FACTS_WHY_SIZE]; /* may have several lines */
 };
 

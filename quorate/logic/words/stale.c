@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "quorate/logic/words/services.h"
+
 static bool says_wait(const struct facts *facts)
 {
     return facts_conf_stale_waits(&facts->core.running);
@@ -22,6 +24,11 @@ bool stale_is_node(const struct facts *facts, uint32_t id)
 static bool has_halves(const struct facts *facts)
 {
     return wire_has_halves(facts_device_rules(facts).algorithm, facts_count_configured(&facts->core));
+}
+
+bool stale_may_have_promotable(const struct facts *facts)
+{
+    return facts->services.has_promotable || (services_are_unknown(facts) && !facts->proxmox.is_here);
 }
 
 bool stale_rule_is_advisable(const struct facts *facts)
@@ -87,17 +94,20 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
 
 /*
  * The order matters: nodes that start together have quorum without the arbiter's vote, and the resource
- * manager may then promote a stale node.
+ * manager may then promote a stale node. The text does not promise that the first node has the latest data,
+ * because the arbiter knows only who had quorum.
  */
-void stale_add_start_order(struct words current, char *text, size_t size)
+void stale_add_start_order(struct words current, bool may_have_promotable, char *text, size_t size)
 {
     struct words order = {0};
 
     if (current.count == 0)
         return;
     SAY(order.text,
-        "To keep the latest data, start %s first, and the others once the services have fully started.",
-        current.text);
+        "%s had quorum last, so start %s first, and the others once the services have fully started.",
+        current.text, current.count == 1 ? current.text : "them");
+    if (may_have_promotable)
+        SAY(order.text, " " STALE_START_ALL);
     words_continue(text, size, order.text);
 }
 
