@@ -151,7 +151,7 @@ enum q_err run_confirm_off(struct call *call, struct q_failure *why)
 {
     const struct setup_options *options = &call->setup;
     const char *const *nodes = call->words + 1;
-    const struct facts *facts = setup_check_node(options, why);
+    const struct facts *facts = setup_check_node(options->timeout_ms, why);
     struct rescue rescue;
     enum q_err err;
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/base/text.h"
@@ -18,14 +19,13 @@
 #include "quorate/job.h"
 #include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
-#include "quorate/logic/words/stale.h"
 
 /* ---- the check ---- */
 
-struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why)
+struct facts *setup_check_node(uint64_t timeout_ms, struct q_failure *why)
 {
     static struct facts copy;
-    const struct facts *facts = gather(options->timeout_ms, GATHER_NODE);
+    const struct facts *facts = gather(timeout_ms, GATHER_NODE);
     const char *problem = NULL;
 
     setvbuf(stdout, NULL, _IOLBF, 0); /* keep our lines in order with those of child programs */
@@ -47,6 +47,12 @@ struct facts *setup_check_node(const struct setup_options *options, struct q_fai
     if (problem != NULL)
         (void)q_fail(why, Q_ERR_INVALID, "%s", problem);
     return problem == NULL ? &copy : NULL;
+}
+
+/* Calls setup_check_node(), but waits as long for the probe as the device does. The plan depends on it. */
+static struct facts *check_node_and_services(const struct setup_options *options, struct q_failure *why)
+{
+    return setup_check_node(MAX(options->timeout_ms, GATHER_FULL_PROBE_MS), why);
 }
 
 static void print_and_free(FILE *file, struct q_buf *text)
@@ -231,12 +237,12 @@ enum q_err run_join(struct call *call, struct q_failure *why)
 
     if (!conf_edit_is_host(host))
         return q_fail(why, Q_ERR_INVALID, "The arbiter must be given as a host name or an IP address.");
-    facts = setup_check_node(options, why);
+    facts = check_node_and_services(options, why);
     if (facts == NULL || (options->stale_node != NULL &&
                           read_setting(&facts->core, "stale_node", options->stale_node, value, why) != Q_OK))
         return Q_ERR_INVALID;
-    if (options->stale_node == NULL && stale_rule_is_advisable(facts))
-        request.stale_node = "wait";
+    if (plan_choose_stale_node(facts, &request, why) != Q_OK)
+        return Q_ERR_INVALID;
     gather_arbiter_guest(host, facts);
     return change_node(options, &request, facts, why);
 }
@@ -262,7 +268,7 @@ enum q_err run_leave(struct call *call, struct q_failure *why)
 {
     const struct setup_options *options = &call->setup;
     struct conf_request request = {.action = CONF_LEAVE, .two_node = options->two_node};
-    const struct facts *facts = setup_check_node(options, why);
+    const struct facts *facts = check_node_and_services(options, why);
 
     if (facts == NULL)
         return Q_ERR_INVALID;
@@ -282,7 +288,7 @@ enum q_err run_set(struct call *call, struct q_failure *why)
     const char *key = call->words[1], *word = call->words[2];
     char value[FACTS_TEXT_SIZE];
     const struct conf_request request = {.action = CONF_SET, .key = key, .value = value};
-    const struct facts *facts = setup_check_node(options, why);
+    const struct facts *facts = check_node_and_services(options, why);
 
     if (facts == NULL || read_setting(&facts->core, key, word, value, why) != Q_OK)
         return Q_ERR_INVALID;

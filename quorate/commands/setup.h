@@ -20,6 +20,6 @@ enum q_err setup_confirm(const struct setup_options *options, bool is_risky, str
  * Checks that the user is root and that corosync runs with votequorum and a cluster name. Returns a static
  * copy of the facts, which stays valid after a fork, or NULL with the reason in `why`.
  */
-struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why);
+struct facts *setup_check_node(uint64_t timeout_ms, struct q_failure *why);
 
 #endif

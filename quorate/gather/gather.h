@@ -10,11 +10,17 @@
 #include <jansson.h>
 
 #include "common/os/arbiter_paths.h"
+#include "common/probe/probe.h"
 #include "quorate/logic/facts/facts.h"
 
 #define CORE_PID_FILE Q_RUNDIR "/corosync.pid" /* remains after a crash */
 #define DEVICE_PID_FILE Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid"
 #define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
+
+/* The probe gets this percentage of the timeout of gather(). */
+#define GATHER_PROBE_PERCENT 75
+/* With this timeout for gather(), the probe gets as much time as the device gives it. */
+#define GATHER_FULL_PROBE_MS (SERVICES_PROBE_TIMEOUT_MS * 100 / GATHER_PROBE_PERCENT + 1)
 
 enum gather_depth {
     /* Queries corosync, the device, the files and the services, but not the arbiter on this host. */

@@ -102,7 +102,7 @@ static void ask(struct facts *facts, bool may_recall)
      */
     SAY(report->problem, SERVICES_PROBE_LATE);
     if (!may_recall || !services_probe_recall(report))
-        (void)services_probe_run(facts->timeout_ms * 3 / 4, -1, report);
+        (void)services_probe_run(facts->timeout_ms * GATHER_PROBE_PERCENT / 100, -1, report);
     gather_proxmox(facts);
 }
 

@@ -22,7 +22,6 @@
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/words/services.h"
-#include "quorate/logic/words/stale.h"
 #include "tests/cases/given.h"
 
 static struct findings findings;
@@ -271,10 +270,17 @@ static void change(struct conf_request request)
 
 static void run_join(char **words)
 {
-    change((struct conf_request){.action = CONF_JOIN,
-                                 .host = words[0],
-                                 .replace = words[1] != NULL,
-                                 .stale_node = stale_rule_is_advisable(&facts) ? "wait" : NULL});
+    struct conf_request request = {.action = CONF_JOIN, .host = words[0]};
+    struct q_failure why;
+
+    if (words[1] != NULL && text_starts_with(words[1], "--stale-node="))
+        request.stale_node = strchr(words[1], '=') + 1;
+    else
+        request.replace = words[1] != NULL;
+    if (plan_choose_stale_node(&facts, &request, &why) == Q_OK)
+        change(request);
+    else
+        put_refusal(&why);
 }
 
 static void run_leave(char **words)

@@ -121,7 +121,7 @@ bool check_stale_rule(const struct facts *facts, struct finding *f)
 /* Advises "stale_node: wait", unless the administrator has set the key explicitly, even to "vote". */
 bool check_stale_setting(const struct facts *facts, struct finding *f)
 {
-    if (!stale_rule_is_advisable(facts) || !facts->device.arbiter_is_ours ||
+    if (!facts->services.has_promotable || !stale_rule_may_matter(facts) || !facts->device.arbiter_is_ours ||
         facts->core.running.value[CONF_DEVICE_STALE_NODE][0] != '\0')
         return false;
     SAY(f->what, "A node that has missed writes can get the vote and be promoted, which loses those writes.");

@@ -89,6 +89,27 @@ bool plan_changes_config(const struct facts *facts, const struct config_file_fac
     return !plan_is_loaded(&facts->core, conf) || facts->change.state == CHANGE_UNFINISHED;
 }
 
+/* ---- the default of stale_node ---- */
+
+enum q_err plan_choose_stale_node(const struct facts *facts, struct conf_request *request,
+                                  struct q_failure *why)
+{
+    const struct config_file_facts *file = &facts->file;
+    /* join writes stale_node only when it adds an arbiter, and keeps a value that the file has. */
+    bool is_settled =
+        file->value[CONF_DEVICE_HOST][0] != '\0' || file->value[CONF_DEVICE_STALE_NODE][0] != '\0';
+
+    if (request->stale_node != NULL || !stale_rule_may_matter(facts))
+        return Q_OK;
+    if (services_are_unknown(facts) && !is_settled)
+        return q_fail(why, Q_ERR_INVALID,
+                      "%s So it is unknown whether the cluster has replicated data, and nothing was changed. "
+                      "On every node, add --stale-node=wait if it has, or else --stale-node=vote.",
+                      facts->services.problem);
+    request->stale_node = "wait";
+    return Q_OK;
+}
+
 /* ---- the facts afterwards ---- */
 
 static bool device_must_stop(const struct facts *facts, enum conf_action action, const struct facts *after)
@@ -390,6 +411,24 @@ static void show_ignored_quorum(struct plan *plan, struct q_buf *out)
     findings_put(finding, false, out);
 }
 
+/*
+ * Tells the user if the checks that need the probe could not run. This does not require --force, because a
+ * change of the quorum may be just what a cluster with a hung resource manager needs.
+ */
+static void show_unknown_services(const struct facts *facts, struct q_buf *out)
+{
+    char text[FACTS_WHY_SIZE] = "";
+
+    if (!services_are_unknown(facts))
+        return;
+    SAY(text,
+        "%s So it is unknown whether this change suits the services, their fencing and the watchdog. "
+        "Run `quorate doctor` afterwards.",
+        facts->services.problem);
+    text_append(out, "\n");
+    words_wrap(out, "", text);
+}
+
 static void add_stale_rule(const struct facts *after, enum conf_action action, char *text, size_t size)
 {
     const char *setting = after->file.value[CONF_DEVICE_STALE_NODE];
@@ -433,8 +472,10 @@ enum q_err plan_make(const struct facts *facts, enum conf_action action, const s
     if (plan->changes_config && facts->core.quorate)
         compare_outlooks(facts, plan, out);
     warn_of_transition(facts, plan, out);
-    if (plan->changes_config)
+    if (plan->changes_config) {
         compare_findings(facts, plan, out);
+        show_unknown_services(facts, out);
+    }
     if (plan->changes_config && action == CONF_JOIN)
         show_ignored_quorum(plan, out);
     return Q_OK;

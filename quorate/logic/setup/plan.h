@@ -26,6 +26,13 @@ struct plan {
 enum q_err plan_make(const struct facts *facts, enum conf_action action, const struct config_file_facts *conf,
                      struct plan *plan, struct q_buf *out, struct q_failure *why);
 
+/*
+ * Sets request->stale_node for a join, unless the user has: it becomes "wait" if that protects a promotable
+ * resource. Fails with Q_ERR_INVALID if the choice depends on a resource manager that has not answered.
+ */
+enum q_err plan_choose_stale_node(const struct facts *facts, struct conf_request *request,
+                                  struct q_failure *why);
+
 /* Returns whether this node would lose quorum if its device stopped. */
 bool plan_needs_vote(const struct core_facts *core);
 

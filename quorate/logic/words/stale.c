@@ -31,9 +31,9 @@ bool stale_may_have_promotable(const struct facts *facts)
     return facts->services.has_promotable || (services_are_unknown(facts) && !facts->proxmox.is_here);
 }
 
-bool stale_rule_is_advisable(const struct facts *facts)
+bool stale_rule_may_matter(const struct facts *facts)
 {
-    return facts->services.has_promotable && has_halves(facts);
+    return stale_may_have_promotable(facts) && has_halves(facts);
 }
 
 const char *stale_rule_blocker(const struct facts *facts)
@@ -68,7 +68,7 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size)
         SAY(rule, "Other nodes get no vote until they have rejoined %s.", current.text);
     else if (says_wait(facts))
         SAY(rule, "A node that has missed writes gets no vote until it has rejoined.");
-    else if (stale_rule_is_advisable(facts))
+    else if (stale_rule_may_matter(facts))
         SAY(rule, "A node that has missed writes can get the vote, because stale_node is not set to wait.");
     words_continue(text, size, rule);
 }

@@ -24,8 +24,8 @@ bool stale_is_node(const struct facts *facts, uint32_t id);
 /* Returns whether Pacemaker has a promotable resource, or does not answer and so may have one. */
 bool stale_may_have_promotable(const struct facts *facts);
 
-/* Returns whether the cluster has a replicated service that `stale_node: wait` could protect. */
-bool stale_rule_is_advisable(const struct facts *facts);
+/* Returns whether the cluster may have a replicated service that `stale_node: wait` could protect. */
+bool stale_rule_may_matter(const struct facts *facts);
 
 /*
  * Returns a clause on why `stale_node: wait` is configured but not in force, or NULL if no reason is known.

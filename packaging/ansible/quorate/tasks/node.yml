@@ -20,6 +20,10 @@
     - quorate_arbiter_address not in quorate_host.stdout.split() or not (quorate_state.arbiter or {}).get('connected')
   vars:
     quorate_state: "{{ quorate_status.stdout | from_json }}"
+    # join sets stale_node only when it adds the arbiter. Otherwise the last task of this file does.
+    quorate_join_options: >-
+      {{ ['--stale-node=' ~ quorate_stale_node]
+         if quorate_stale_node != "" and quorate_arbiter_address not in quorate_host.stdout.split() else [] }}
   block:
     - name: Invite the node
       ansible.builtin.command:
@@ -38,7 +42,7 @@
     # Status 4: it goes on in the background, and waits for the other nodes.
     - name: Join the arbiter
       ansible.builtin.command:
-        argv: [quorate, join, --timeout=20, --yes, "{{ quorate_arbiter_address }}"]
+        argv: "{{ ['quorate', 'join', '--timeout=20', '--yes', quorate_arbiter_address] + quorate_join_options }}"
         stdin: "{{ quorate_invitation.stdout.split() | last }}"
       register: quorate_join
       failed_when: quorate_join.rc not in [0, 4]

@@ -114,6 +114,25 @@ def test_stale_setting__changes_without_a_loss_of_quorum(lab):
     site.check_kept_quorum()
 
 
+@pytest.mark.ci
+def test_stale_slow_probe__join_waits_for_it_or_asks(lab):
+    """With the default timeout, a probe that takes 3 s on one node still counts. One that hangs stops the command."""
+    site = admin.Site(lab)
+    one, two = site.nodes
+    joining, answer = [*site.joining, "--yes", "--timeout=2"], """echo '{"weight": 1, "promotable": true}'"""
+    for node, script in ((one, "exec sleep 600"), (two, answer)):
+        doctor.own_etc(node)
+        set_probe(node, script)
+    before = site.states()
+    admin.quorate(one, *joining, status=admin.FAILED, says=["add --stale-node=wait"])
+    assert site.states() == before
+    set_probe(one, f"sleep 3; {answer}")
+    for node in site.nodes:
+        admin.quorate(node, *joining, "--dry-run", says=["stale_node: wait"])
+    site.join()
+    _wait_presence(one, "stale_node=wait")
+
+
 def test_stale_rival_gets_nothing(lab):
     """The winner of a split keeps quorum while its line to the arbiter is silent."""
     lab.arbiter()
