@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Debian's crm (crmsh) adds, shows and removes the device of a cluster with our installed packages, and creates a
 cluster."""
+from lab.guides import blocks
 from vm.machines import CONFIG, HOSTS, allow_ssh
 from vm.managers import check_device, check_no_device, install
-from vm.trees import blocks
 
 # crm distributes corosync.conf with csync2. `crm cluster join` would set that up, but on Debian 12 it uses the wrong
 # paths.

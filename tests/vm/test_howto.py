@@ -4,9 +4,10 @@ which have Debian's corosync and Pacemaker. The arbiter runs no pcsd."""
 import re
 import shutil
 
+from lab.guides import blocks
 from vm.machines import ADDRESSES, check, in_turn, reboot
 from vm.managers import tree
-from vm.trees import PACKAGES, blocks
+from vm.trees import PACKAGES
 
 NEW_CA = """systemctl stop corosync-qnetd
 rm -r /etc/corosync/qnetd/* /var/lib/corosync-qnetd/*

@@ -2,10 +2,11 @@
 """Follows docs/howto/migrate.md there and back, for an arbiter that has a drop-in and runs without TLS."""
 import shutil
 
+from lab.guides import blocks
 from vm.machines import NODES, check, debian_trees, reboot, wait_three_votes
 from vm.test_packages import first_cluster, quorum_throughout
 from vm.test_readme import follow
-from vm.trees import PACKAGES, blocks, say
+from vm.trees import PACKAGES, say
 
 DROP_IN = "/etc/systemd/system/corosync-qnetd.service.d/network.conf"
 RESTART_ARBITER = "systemctl daemon-reload; systemctl restart corosync-qnetd"

@@ -8,6 +8,7 @@ import itertools
 import re
 import shutil
 
+from lab.guides import blocks
 from vm import pvecm
 from vm.machines import (
     NODES,
@@ -23,7 +24,7 @@ from vm.machines import (
     wait_three_votes,
 )
 from vm.pvecm import ARBITER_DB
-from vm.trees import PACKAGES, blocks, call, say
+from vm.trees import PACKAGES, call, say
 
 DEBIANS = {"arbiter.example": ["corosync-qnetd"], "n1": ["corosync", "corosync-qdevice"]}
 DEBIANS["n2"] = DEBIANS["n1"]

@@ -7,8 +7,9 @@ A code block that begins with ```sh NAME is found by that name.
 import re
 import shutil
 
+from lab.guides import blocks
 from vm.machines import HOSTS, NODES, check, debian_trees, holds, in_turn, quorate, reboot, wait_three_votes
-from vm.trees import PACKAGES, blocks, call, say
+from vm.trees import PACKAGES, call, say
 
 # Like Proxmox's pmxcfs, this copies the shared file to the node and has corosync reload it.
 PMXCFS = (

@@ -3,10 +3,11 @@
 import re
 import shutil
 
+from lab.guides import blocks
 from vm import pvecm
 from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, in_turn, reboot, wait_three_votes
 from vm.test_readme import CODE, follow, join, leave, read_pages, service_history, start_service
-from vm.trees import PACKAGES, blocks
+from vm.trees import PACKAGES
 
 LEFTOVERS = "find /etc /run /var/lib /var/backups -name '*quorate*' -o -name '*qdevice*' -o -name '*qnetd*'"
 

@@ -13,12 +13,13 @@ import time
 import pytest
 
 from build_info import SRC
+from lab.guides import blocks
 from lab.inbox import Inbox
 from lab.pacemaker import PLAIN
 from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, debians_left, holds, reboot, wait_three_votes
 from vm.test_packages import newer
 from vm.test_readme import CODE, follow, join, read_pages
-from vm.trees import PACKAGES, RELEASE, blocks, call, need
+from vm.trees import PACKAGES, RELEASE, call, need
 
 ADDRESS = "10.75.0.254"
 URL = f"http://{ADDRESS}"

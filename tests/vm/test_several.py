@@ -4,8 +4,9 @@ etcd and an arbiter."""
 import concurrent.futures
 import shutil
 
+from lab.guides import blocks
 from vm.machines import BOOT, HOSTS, SSH, allow_ssh, reboot
-from vm.trees import PACKAGES, base, blocks, ours_depend
+from vm.trees import PACKAGES, base, ours_depend
 
 
 def tree():

@@ -5,7 +5,6 @@ build-vm/.
 import fcntl
 import os
 import platform
-import re
 import shutil
 import subprocess
 
@@ -41,15 +40,6 @@ def call(*command, log=None):
 def need(program, package):
     if not shutil.which(program):
         pytest.skip(f"{program} is missing: apt-get install --no-install-recommends {package}")
-
-
-def blocks(page):
-    """{(language, name): text} of the code on that page of the documentation, several of one name joined."""
-    found = {}
-    text = (SRC / page).read_text(encoding="utf-8")
-    for language, name, body in re.findall(r"^```(\w+) ?(\S*)\n(.*?)^```$", text, re.M | re.S):
-        found[language, name] = found.get((language, name), "") + body
-    return found
 
 
 def ours_depend():

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The named code blocks of the documents, for the tests that follow them to the letter."""
+
+import pathlib
+import re
+import shlex
+
+from . import admin
+
+_SRC = pathlib.Path(__file__).resolve().parents[3]
+REPLICATED_DATA = "docs/howto/replicated-data.md"
+REBOOTS = "reboot was called"
+
+
+def blocks(page: str) -> dict[tuple[str, str], str]:
+    """{(language, name): text} of the code on that page of the documentation, several of one name joined."""
+    found = {}
+    text = (_SRC / page).read_text(encoding="utf-8")
+    for language, name, body in re.findall(r"^```(\w+) ?(\S*)\n(.*?)^```$", text, re.M | re.S):
+        found[language, name] = found.get((language, name), "") + body
+    return found
+
+
+def reboot_script(service: str) -> str:
+    """The guide's command for a reboot, with its check for this service. It prints REBOOTS instead of rebooting."""
+    guide = blocks(REPLICATED_DATA)
+    return f"""export PATH=/run/guide:/usr/sbin:/usr/bin
+mkdir -p /run/guide
+printf %s {shlex.quote(guide["sh", service])} >/run/guide/check-replication
+chmod +x /run/guide/check-replication
+sudo() {{ "$@"; }}
+quorate() {{ {shlex.join(admin.command())} "$@"; }}
+reboot() {{ echo {REBOOTS}; }}
+{guide["sh", "reboot"].strip()} || true"""
