@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What accidents cost a real PostgreSQL, with upstream's daemons and ours. Needs root and Q_BUILD.
+"""What accidents cost a real PostgreSQL or Redis, with upstream's daemons and ours. Needs root and Q_BUILD.
 
 Prints a Markdown table of acknowledged rows lost and seconds without service, and fails if ours cost more than
 promised. Corosync is upstream's, and the timeouts are the defaults. Ours have "stale_node: wait", as after `quorate
@@ -20,9 +20,11 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 sys.dont_write_bytecode = True
 
-from lab import admin, isolate, runner
-from lab.postgres import CLIENT_ADDRESS, CLIENT_NET, Database
+from lab import admin, guides, isolate, runner
+from lab.database import CLIENT_ADDRESS, CLIENT_NET
+from lab.postgres import Postgres
 from lab.programs import QUICK_START
+from lab.redis import Redis
 from lab.services import wait_says
 from lab.wait import Failure, check
 from recovery import MIXES, measure
@@ -86,7 +88,7 @@ def cut_off(database):
     database.pull(CLIENT_NET, 2)
 
 
-# ---- a whole cluster stops, and its administrator follows docs/howto/waiting.md ----
+# ---- a whole cluster stops, and its administrator follows docs/howto/replicated-data.md ----
 
 
 def is_ours(database):
@@ -197,6 +199,67 @@ def last_node_is_dead(database):
         database.start_manager(database.nodes[2])
 
 
+# ---- reboots: our administrator follows the same guide, and upstream's has no command to ask ----
+
+
+def ask_guide(database, i):
+    """Run the guide's command for a reboot on this node, and return all that it prints."""
+    result = database.nodes[i].host.run(["/usr/bin/sh", "-c", guides.reboot_script(database.KIND)], timeout_s=START_S)
+    database.lab.note(f"the guide's command on n{i}: {result}")
+    return result.out + result.err
+
+
+def check_refuses(database, i, reason):
+    said = ask_guide(database, i)
+    assert guides.REBOOTS not in said and reason in said, f"n{i} does not refuse with {reason!r}: {said}"
+    assert admin.quorate(database.nodes[i], "can-stop", status=None).status in (1, 2), f"a plain Yes on n{i}"
+
+
+def reboot(database, i):
+    if is_ours(database):
+        check(database.wait(2 * START_S, lambda: guides.REBOOTS in ask_guide(database, i)), f"n{i} may reboot")
+    else:
+        database.wait_replicating(1)
+    database.shut_down(i)
+    database.wait(10)
+    database.boot(i)
+
+
+def patch_day(database):
+    """Only the guide's command keeps n2 from rebooting before n1 has caught up."""
+    reboot(database, 1)
+    reboot(database, 2)
+    database.wait_replicating(2)
+
+
+def broken_replication(database):
+    """The guide refuses at once and later, so our administrator repairs the link before the reboot."""
+    database.block_replication(True)
+    if not is_ours(database):
+        database.wait(30)
+        database.shut_down(2)
+        return
+    for _ in range(2):
+        check_refuses(database, 2, "has not confirmed")
+        check_refuses(database, 1, " write.")
+        database.wait(20)
+    if isinstance(database, Postgres):  # PAF's score turns negative after a minute, while that of Redis never changes
+        wait_says(database.nodes[2], "No. No node other than n2 is known", command="can-stop --replication-ok")
+    database.block_replication(False)
+    reboot(database, 2)
+
+
+def synchronous_standby(database):
+    """The guide refuses on both nodes, so our administrator changes the primary's setting before the reboot."""
+    for i in (1, 2):
+        database.require_replica(i, True)
+    if is_ours(database):
+        check_refuses(database, 1, "Without n1, n2 would")
+        check_refuses(database, 2, "Without n2, n1 would")
+        database.require_replica(2, False)
+    reboot(database, 1)
+
+
 @dataclasses.dataclass(frozen=True)
 class Row:
     """`service` is what ours promise: it "continues", "returns", or "stops". They may lose no row, except that
@@ -211,6 +274,7 @@ class Row:
     in_flight: float = 0
     others: tuple = ()
     has_ping: bool = False
+    kind: type = Postgres
 
 
 ROWS = {
@@ -285,6 +349,16 @@ ROWS = {
         "returns",
         in_flight=math.inf,
     ),
+    "patch": Row("Both nodes are rebooted in turn", patch_day, 2, "returns"),
+    "replication": Row("Only replication fails, and the primary is to be rebooted", broken_replication, 2, "returns"),
+    "synchronous": Row("The synchronous standby is to be rebooted", synchronous_standby, 2, "continues"),
+    "redis_patch": Row("Redis: both nodes are rebooted in turn", patch_day, 2, "returns", kind=Redis),
+    "redis_replication": Row(
+        "Redis: only replication fails, and the primary is to be rebooted", broken_replication, 2, "returns", kind=Redis
+    ),
+    "redis_required": Row(
+        "Redis: a replica that the primary requires is to be rebooted", synchronous_standby, 2, "continues", kind=Redis
+    ),
 }
 
 
@@ -294,7 +368,7 @@ def accident(lab, row, phase):
     net = {"stale_node": "wait"} if lab.device_flavour == "ours" else {}
     cluster = lab.cluster(net=net, heuristics=PING if row.has_ping else {})
     start_s = time.monotonic()
-    database = Database(cluster, row.primary, *row.others)
+    database = row.kind(cluster, row.primary, *row.others)
     database.wait((start_s + phase * HEARTBEAT_S - time.monotonic()) % HEARTBEAT_S)
     row.accident(database)
     database.wait(AFTERMATH_S)
