@@ -106,7 +106,7 @@ class Database(abc.ABC):
         self.nodes[i].power_off()
 
     def shut_down(self, i: int) -> None:
-        self.managers[i].stop()
+        self.managers[i].stop(timeout_s=pacemaker.WAIT_S)
         self.nodes[i].stop()
         self.power_off(i)
 

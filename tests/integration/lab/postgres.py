@@ -21,6 +21,7 @@ _RESOURCE = """<clone id="db-clone"><meta_attributes id="db-meta">
 <instance_attributes id="db-attributes"><nvpair id="db-bindir" name="bindir" value="{programs}"/>
 <nvpair id="db-pgdata" name="pgdata" value="{home}/data"/><nvpair id="db-pghost" name="pghost" value="{home}"/>
 </instance_attributes><operations>
+<op id="db-demote" name="demote" interval="0" timeout="120s"/>
 <op id="db-primary" name="monitor" interval="15s" role="Promoted"/>
 <op id="db-standby" name="monitor" interval="16s" role="Unpromoted"/>
 </operations></primitive></clone>"""
