@@ -107,7 +107,7 @@ endif
 	@Q_RELEASE= $(PYTEST) tests/vm/test_units.py
 	@$(PYTEST) -n $$(($(JOBS) + 1)) tests/vm --ignore tests/vm/test_units.py -k 'not test_release'
 
-soak-kernels: test-build ## GFS2 and SBD on two emulated machines (ONLY=...): 45 minutes
+soak-kernels: test-build ## GFS2, SBD and DRBD on two emulated machines (ONLY=...): 90 minutes
 	@.ci/packages kernels
 	@.ci/packages --guest build/guest
 	@$(PYTEST) -rP tests/kernels $(if $(ONLY),-k '$(ONLY)')

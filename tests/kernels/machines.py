@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Two emulated machines with a shared disk, and their arbiter, on the networks of the lab.
+"""Two emulated machines with a shared disk and one disk each, and their arbiter, on the networks of the lab.
 
 Everything that a machine logs goes to a virtual console. The host stamps each line as it arrives,
 and also the moment at which qemu exits, which is what a reset does. So events on different machines
@@ -39,16 +39,20 @@ MODULES = (
     "overlay",
     "crc32c_generic",
     "gfs2",
+    "drbd",
+    "ext4",
     "softdog",
 )
 FAST_KERNEL = "mitigations=off cryptomgr.notests init_on_alloc=0 apparmor=0 randomize_kstack_offset=0 norandmaps"
 """With norandmaps, qemu translates a library once instead of once for each process."""
-DEADLINE_S = 180
+DEADLINE_S = 420
 """For anything that a case waits for. It only ends a case that hangs; no verdict depends on it."""
 OWN_NUMBER = 200
 """The address from which commands are sent, on the arbiter's network."""
 COMMAND_PORT = 9000
 DISK_SIZE = 256 << 20
+OWN_DISK_SIZE = 64 << 20
+REPLICATION_NET = "arb2"
 NICE = -5
 XZ_MAGIC = b"\xfd7zXZ\0\0\1"
 
@@ -110,7 +114,7 @@ class Machine:
         self.number = number
         self.name = f"n{number}"
         self.disk = site.lab.scratch / self.name
-        self.taps = [site.lab.wires.plug_tap(self.name, net) for net in ("lan", "arb")]
+        self.taps = [site.lab.wires.plug_tap(self.name, net) for net in ("lan", "arb", REPLICATION_NET)]
         self.log = []
         self.qemu = None
         self.reader = None
@@ -129,7 +133,9 @@ class Machine:
 
     def power_on(self):
         scratch = self.site.lab.scratch
-        options = f'console=hvc0 quiet panic=-1 no_timer_check {FAST_KERNEL} node={self.number} guest="{GUEST}"'
+        options = (
+            f'console=hvc0 quiet panic=-1 no_timer_check tsc=reliable {FAST_KERNEL} node={self.number} guest="{GUEST}"'
+        )
         argv = [
             "qemu-system-x86_64",
             "-accel",
@@ -160,6 +166,10 @@ class Machine:
             f"file={scratch}/shared-disk,format=raw,if=none,id=shared,file.locking=off,cache=unsafe",
             "-device",
             "virtio-blk-pci,drive=shared,share-rw=on",
+            "-drive",
+            f"file={self.disk}/own-disk,format=raw,if=none,id=own,cache=unsafe",
+            "-device",
+            "virtio-blk-pci,drive=own",
         ]
         for tag, path, mode in (("host", "/", "on"), ("packages", packages(), "on"), ("disk", self.disk, "off")):
             argv += [
@@ -299,26 +309,32 @@ class Site:
             shutil.rmtree(machine.disk, ignore_errors=True)
             for directory in ("corosync", "corosync-qdevice"):
                 (machine.disk / directory).mkdir(parents=True)
+            with open(machine.disk / "own-disk", "wb") as disk:
+                disk.truncate(OWN_DISK_SIZE)
             machine.write("/etc/corosync/corosync.conf", config.text(self.arbiter.address))
             machine.write("/etc/hosts", self.arbiter.host.hosts_file.read_text(encoding="ascii"))
             shutil.copytree(
                 self.lab.certificates / "device" / config.name, machine.disk / "files/etc/corosync/qdevice/net"
             )
 
+    def switch_on(self, machines):
+        """Boot these machines, and start their cores and devices."""
+        for machine in machines:
+            machine.power_on()
+        for machine in machines:
+            machine.wait_line("boot: ready", machine.booted_at)
+            machine.start_daemon("core", program("corosync-core", self.mix.core))
+            machine.start(runner.watcher_path(self.lab.scratch))
+        for machine in machines:
+            machine.wait_line(r"\d up node=", machine.booted_at)
+            machine.start_daemon("device", program("corosync-qdevice", self.mix.device))
+
     def boot(self):
         """Heal the network, boot the machines that are off, and wait until both have all three votes.
         Returns the machines that were booted."""
         self.heal()
         off = [machine for machine in self.machines if not machine.running]
-        for machine in off:
-            machine.power_on()
-        for machine in off:
-            machine.wait_line("boot: ready", machine.booted_at)
-            machine.start_daemon("core", program("corosync-core", self.mix.core))
-            machine.start(runner.watcher_path(self.lab.scratch))
-        for machine in off:
-            machine.wait_line(r"\d up node=", machine.booted_at)
-            machine.start_daemon("device", program("corosync-qdevice", self.mix.device))
+        self.switch_on(off)
         self.arbiter.wait_all_known()
         for machine in self.machines:
             machine.wait("quorum", lambda m=machine: re.search("=1 members=.,.", m.last("quorum quorate=")))
@@ -335,4 +351,5 @@ class Site:
         """Undo `partition`. Returns the time just before."""
         before = self.note("the network is whole")
         self.lab.wires.heal("lan")
+        self.lab.wires.heal(REPLICATION_NET)
         return before

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs the cases of gfs2.py and sbd.py.
+"""Runs the cases of drbd.py, gfs2.py and sbd.py.
 
 The machines outlive a case, and they need a sandbox that pytest itself cannot enter. So one process stays in the
 sandbox for all cases, and each test asks it to run one.
@@ -13,11 +13,11 @@ import traceback
 import pytest
 
 from build_info import BUILD
-from kernels import gfs2, machines, sbd
+from kernels import drbd, gfs2, machines, sbd
 from lab import isolate, runner
 from lab.cluster import Lab
 
-CASES = {name: (setup, case) for name, setup, case in gfs2.cases() + sbd.cases()}
+CASES = {name: (setup, case) for name, setup, case in gfs2.cases() + sbd.cases() + drbd.cases()}
 LOG = BUILD / "kernels.log"
 CASE_TIMEOUT_S = 3600
 
