@@ -10,6 +10,7 @@
 
 #include "common/daemon/systemd.h"
 #include "common/log/log.h"
+#include "common/log/writer.h"
 #include "common/os/arbiter_paths.h"
 #include "common/os/clock.h"
 #include "common/os/loop_timer.h"
@@ -252,6 +253,9 @@ static int run(void)
         log_line(LOG_NOTICE, "Arbiter %s started, and listens on port %u of %s", PACKAGE_VERSION,
                  (unsigned)command_line.listen_port,
                  command_line.listen_address != NULL ? command_line.listen_address : "this host");
+        /* Standard error may be a file on a stalled disk, or a pipe to a program that waits for one. */
+        if (command_line.daemon.foreground)
+            log_writer_start();
         systemd_ready();
         daemon_loop_run();
     } else {

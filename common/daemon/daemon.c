@@ -12,6 +12,7 @@
 #include "common/daemon/systemd.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
+#include "common/log/writer.h"
 #include "common/os/loop_timer.h"
 #include "common/os/version.h"
 
@@ -65,6 +66,7 @@ enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const cha
 static void log_out_of_memory(void)
 {
     log_line(LOG_CRIT, "Out of memory; aborting. Check the host's free memory and the service's limits");
+    log_writer_drain();
 }
 
 static int run_logged(const struct daemon_program *program, const struct daemon_options *options,

@@ -9,8 +9,8 @@
  *   syslog   corosync[9]:   [TOTEM ] text
  *
  * Only the core shows the subsystem and sets routes. The log never waits for syslog (syslog_socket.h), and
- * the core's log never waits for a disk or a pipe (writer.h). If peers or clients can trigger a line at will,
- * limit its rate with log_budget.h. libqb's own lines end up here too.
+ * neither the core's log nor the arbiter's waits for a disk or a pipe (writer.h). If peers or clients can
+ * trigger a line at will, limit its rate with log_budget.h. libqb's own lines end up here too.
  *
  * A daemon that forks into the background also writes warnings and errors to stderr until
  * log_start_completed(), so that the administrator sees why a start fails. Texts are one line, without a

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Writes log lines to files and to standard error from a separate thread, so that a busy disk or a full pipe
- * cannot delay the token. Lines keep their order. Beyond LOG_WRITER_MAX they are dropped, and their number is
- * logged. There is one instance, owned by log.c. Start it before the process gets real-time priority, so that
- * the thread does not inherit that.
+ * cannot delay the token or a vote. Lines keep their order. Beyond LOG_WRITER_MAX they are dropped, and their
+ * number is logged. There is one instance, owned by log.c. Start it before the process gets real-time
+ * priority, so that the thread does not inherit that.
  */
 #ifndef QUORATE_COMMON_LOG_WRITER_H
 #define QUORATE_COMMON_LOG_WRITER_H

@@ -199,7 +199,18 @@ class Arbiter:
 
     @property
     def log(self) -> str:
+        """All that it has logged so far. Ours writes the log from a thread, which gets time to catch up."""
+        wait_for("the arbiter to write its log", lambda: not self._has_busy_thread(), KNOWN_S)
         return self.process.text()
+
+    def _has_busy_thread(self) -> bool:
+        """Whether a thread other than the main one is running, or waiting for a processor."""
+        tasks = pathlib.Path(f"/proc/{self.process.pid}/task")
+        try:
+            stats = [(task / "stat").read_text() for task in tasks.iterdir() if task.name != str(self.process.pid)]
+        except (FileNotFoundError, ProcessLookupError):  # a thread has ended, or the process
+            return self.process.running
+        return any(stat.rsplit(")", 1)[1].split()[0] == "R" for stat in stats)
 
     def check_health(self) -> None:
         """Check that it has not ended unasked, and that no sanitizer has complained in any of its runs."""

@@ -26,7 +26,6 @@ def test_killed_before_call__restarted_arbiter_causes_no_split_brain(lab, number
     tracer = arbiter.host.start(
         [
             "/usr/bin/strace",
-            "-f",
             "-o",
             "/var/log/trace",
             "-e",
