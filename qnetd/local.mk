@@ -53,6 +53,7 @@ libqnetd_a_SOURCES = \
 	qnetd/server/revocation.c \
 	qnetd/server/server.c \
 	qnetd/settings.c \
+	qnetd/state/deferred_files.c \
 	qnetd/state/durable_dir.c \
 	qnetd/state/roster.c \
 	qnetd/state/state_dir.c \

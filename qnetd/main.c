@@ -92,6 +92,8 @@ static void restore(struct daemon *daemon)
     struct arbiter_event event = {.type = ARBITER_EV_RESTORED};
 
     state_dir_restore(&daemon->state, on_restored_record, &daemon->server);
+    if (daemon->settings->state_dir_is_default && !state_dir_is_in_memory(&daemon->state))
+        state_dir_defer(&daemon->state);
     roster_restore(&daemon->roster);
     if (daemon->server.group != NULL)
         return;
@@ -226,6 +228,8 @@ static void stop(struct daemon *daemon)
 {
     struct pid_lock_trace lock_directory;
 
+    /* The downtime begins now, however long the following steps wait for the disk. */
+    state_dir_touch(&daemon->state);
     control_server_free(daemon->control);
     enrolment_end(&daemon->enrolment);
     revocation_close(&daemon->revoked);
@@ -235,6 +239,7 @@ static void stop(struct daemon *daemon)
     roster_fini(&daemon->roster);
     durable_dir_close(&daemon->durable);
     identity_close(&daemon->identity);
+    state_dir_flush(&daemon->state);
     pid_lock_remove(&daemon->lock, &lock_directory);
     state_dir_close(&daemon->state, &lock_directory);
     pid_lock_release(&daemon->lock);

@@ -160,7 +160,8 @@ enum q_err settings_parse(struct settings *settings, int argc, char **argv, stru
     /*
      * By default, the state is kept beside the lock file, which shows whether another arbiter has run since.
      */
-    if (settings->state_dir == NULL)
+    settings->state_dir_is_default = settings->state_dir == NULL;
+    if (settings->state_dir_is_default)
         settings->state_dir = kept_text("%s/state", dirname(kept_text("%s", settings->daemon.lock_file)));
     if (daemon_check_pem("", settings->pem.cert_file, settings->pem.key_file, settings->pem.ca_file, why) !=
         Q_OK)

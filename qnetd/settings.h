@@ -38,6 +38,7 @@ struct settings {
 
     /* Advanced settings (-S) that only our arbiter has. */
     const char *state_dir;
+    bool state_dir_is_default;
     const char *durable_dir;   /* for the records that survive a reboot */
     uint64_t max_handshakes;   /* TLS handshakes under way at once */
     bool enrolment;            /* nodes may enrol with a code */

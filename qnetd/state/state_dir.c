@@ -4,11 +4,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "common/base/array.h"
@@ -176,6 +178,7 @@ void state_dir_open(struct state_dir *state, const char *path, const struct pid_
     *state = (struct state_dir){.fd = -1,
                                 .marker_fd = -1,
                                 .lock = lock->own,
+                                .alive_ms = clock_monotonic_ms(),
                                 .records_grants = records_grants,
                                 .unknown_ms_max = unknown_ms_max};
     read_boot_id(state->boot_id);
@@ -200,7 +203,7 @@ static bool write_marker(const struct state_dir *state, bool trusted, const stru
         .trusted = trusted,
         .unknown_since_ms = knows_everything(state) ? 0 : state->unknown_since_ms,
         .clean = clean != NULL,
-        .alive_ms = clock_monotonic_ms(),
+        .alive_ms = state->alive_ms,
         .lock = state->lock,
         .directory = clean != NULL ? *clean : (struct pid_lock_trace){.pid = -1},
     };
@@ -313,10 +316,76 @@ enum state_dir_status state_dir_status(const struct state_dir *state)
     return STATE_DIR_WORKING;
 }
 
-/* Returns whether the records list every vote that this arbiter has granted. */
+/* Returns whether the records in the directory list every vote that this arbiter has granted. */
 static bool records_are_complete(const struct state_dir *state)
 {
-    return state->records_grants && state_dir_status(state) == STATE_DIR_WORKING;
+    return state->records_grants && !state->is_deferring && state_dir_status(state) == STATE_DIR_WORKING;
+}
+
+bool state_dir_is_in_memory(const struct state_dir *state)
+{
+    struct statfs status;
+
+    if (fstatfs(state->fd, &status) != 0)
+        return false;
+    return (uint32_t)status.f_type == TMPFS_MAGIC || (uint32_t)status.f_type == RAMFS_MAGIC;
+}
+
+/*
+ * Moves a record from its file into memory. The file would go out of date, and after a kill it would make the
+ * next arbiter favour a partition that has lost the vote since.
+ */
+static void defer_record(struct state_dir *state, const char *file_name, const struct grant_record *record,
+                         void *context)
+{
+    struct q_buf bytes = {0};
+    bool *has_failed = context;
+
+    if (record != NULL)
+        grant_record_encode(&bytes, record);
+    if (record != NULL && !bytes.failed && unlinkat(state->fd, file_name, 0) == 0)
+        deferred_files_put(&state->deferred, file_name, q_buf_bytes(&bytes), bytes.size);
+    else
+        *has_failed = true;
+    q_buf_fini(&bytes);
+}
+
+void state_dir_defer(struct state_dir *state)
+{
+    bool has_failed = false;
+
+    if (state->marker_fd < 0 || !write_marker(state, false, NULL))
+        return;
+    state->is_deferring = true;
+    log_line(LOG_INFO, "State directory %s is on a disk, so grants are written there only at a clean exit",
+             state->path);
+    if (visit_records(state, defer_record, &has_failed) && !has_failed)
+        return;
+    state->failed_list_lost = true;
+    condition_set(CONDITION_STATE_DIR, LOG_WARNING,
+                  "A record in %s cannot be read or removed, so the next restart will make clusters wait. "
+                  "Check that directory and its disk",
+                  state->path);
+}
+
+void state_dir_flush(struct state_dir *state)
+{
+    if (!state->is_deferring || !state->records_grants)
+        return;
+    if (deferred_files_write(&state->deferred, state->fd, TEMPORARY_NAME))
+        state->is_deferring = false;
+    else
+        log_line(LOG_WARNING, "Cannot write the grants to %s (%s): the next start will make clusters wait",
+                 state->path, strerror(errno));
+}
+
+/* Stores a record in its file, or in memory. On failure it returns false, with errno set. */
+static bool store_record(struct state_dir *state, const char *name, const uint8_t *bytes, size_t size)
+{
+    if (!state->is_deferring)
+        return file_replace(state->fd, name, TEMPORARY_NAME, bytes, size);
+    deferred_files_put(&state->deferred, name, bytes, size);
+    return true;
 }
 
 /* Makes sure that no later start trusts the records. */
@@ -341,7 +410,7 @@ enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wi
     if (state->fd < 0)
         return ARBITER_PERSIST_VOLATILE;
     record_file_name(cluster_name, name);
-    if (file_replace(state->fd, name, TEMPORARY_NAME, bytes, size)) {
+    if (store_record(state, name, bytes, size)) {
         remove_failed(state, name);
         return ARBITER_PERSIST_DONE;
     }
@@ -359,7 +428,7 @@ enum arbiter_persist_result state_dir_rewrite(struct state_dir *state, struct wi
     char name[STATE_DIR_NAME_SIZE];
 
     record_file_name(cluster_name, name);
-    if (file_replace(state->fd, name, TEMPORARY_NAME, bytes, size))
+    if (store_record(state, name, bytes, size))
         return ARBITER_PERSIST_DONE;
     log_line(LOG_DEBUG, "Cannot rewrite %s/%s: %s", state->path, name, strerror(errno));
     return ARBITER_PERSIST_FAILED;
@@ -372,7 +441,9 @@ void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name)
     if (state->fd < 0)
         return;
     record_file_name(cluster_name, name);
-    if (unlinkat(state->fd, name, 0) == 0 || errno == ENOENT)
+    if (state->is_deferring)
+        deferred_files_remove(&state->deferred, name);
+    else if (unlinkat(state->fd, name, 0) == 0 || errno == ENOENT)
         remove_failed(state, name);
 }
 
@@ -382,8 +453,10 @@ void state_dir_touch(struct state_dir *state)
 
     if (state->marker_fd < 0)
         return;
+    state->alive_ms = clock_monotonic_ms();
     if (fstat(state->marker_fd, &status) != 0 || status.st_nlink > 0) {
-        (void)write_marker(state, records_are_complete(state), NULL);
+        if (!state->is_deferring)
+            (void)write_marker(state, records_are_complete(state), NULL);
         return;
     }
     condition_set(CONDITION_STATE_DIR, LOG_WARNING,
@@ -402,6 +475,7 @@ void state_dir_close(struct state_dir *state, const struct pid_lock_trace *lock_
     }
     if (state->fd >= 0)
         close(state->fd);
+    deferred_files_fini(&state->deferred);
     free(state->failed_names);
     free(state->path);
     *state = (struct state_dir){.fd = -1, .marker_fd = -1};

@@ -13,6 +13,11 @@
  *
  * Nothing is synced. What a killed process wrote is in the page cache, and after a crash of the machine the
  * boot ID differs. A failure to open or write the directory is never fatal.
+ *
+ * Even an unsynced write can wait for a busy or frozen disk, and would stop all votes. So the writes can be
+ * deferred: the records are then kept in memory, and the marker says "not trusted" from before the first ACK
+ * until a clean exit has written them all. A run that ends in any other way costs the next one a grace
+ * period.
  */
 #ifndef QUORATE_QNETD_STATE_STATE_DIR_H
 #define QUORATE_QNETD_STATE_STATE_DIR_H
@@ -23,6 +28,7 @@
 
 #include "common/daemon/pid_lock.h"
 #include "qnetd/logic/arbiter.h"
+#include "qnetd/state/deferred_files.h"
 
 /* How often to call state_dir_touch(). The marker's time tells the next arbiter how long the downtime was. */
 #define STATE_DIR_TOUCH_MS 5000
@@ -49,7 +55,10 @@ struct state_dir {
     uint64_t unknown_ms_max;
     char (*failed_names)[STATE_DIR_NAME_SIZE]; /* records that could not be written */
     size_t failed_count, failed_capacity;
-    bool failed_list_lost; /* failed_names is incomplete for lack of memory */
+    bool failed_list_lost; /* some failure is missing from failed_names, so it cannot be repaired */
+    bool is_deferring;     /* the records are in `deferred`, and not in the directory */
+    struct deferred_files deferred;
+    uint64_t alive_ms; /* when this arbiter was last known to be serving (CLOCK_BOOTTIME) */
     /* Why the records were not complete at startup, or NULL if they were. */
     const char *start_reason;
 };
@@ -70,6 +79,21 @@ void state_dir_open(struct state_dir *state, const char *path, const struct pid_
  * this arbiter owns the directory. Called once, before anything is written. */
 void state_dir_restore(struct state_dir *state, state_dir_record_fn on_record, void *context);
 
+/* Returns whether the directory is on a file system in memory, such as /run under systemd. */
+bool state_dir_is_in_memory(const struct state_dir *state);
+
+/*
+ * Moves the records into memory, and writes nothing more until state_dir_flush(). Call it after
+ * state_dir_restore(). It does nothing unless the marker can be set to "not trusted".
+ */
+void state_dir_defer(struct state_dir *state);
+
+/*
+ * Writes the deferred records, if there are any, and logs a failure. Call it after the last ACK. Only
+ * state_dir_close() then marks them as trusted.
+ */
+void state_dir_flush(struct state_dir *state);
+
 /* Carries out ARBITER_ACT_PERSIST. */
 enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wire_bytes cluster_name,
                                               const uint8_t *bytes, size_t size);
@@ -81,7 +105,7 @@ void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name);
 enum arbiter_persist_result state_dir_rewrite(struct state_dir *state, struct wire_bytes cluster_name,
                                               const uint8_t *bytes, size_t size);
 
-/* Notes in the marker that this arbiter is alive, and notices if the marker has been deleted. */
+/* Notes that this arbiter is alive, in the marker unless writes are deferred. Notices a deleted marker. */
 void state_dir_touch(struct state_dir *state);
 
 /*

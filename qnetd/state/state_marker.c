@@ -61,6 +61,8 @@ const char *state_marker_doubt(const struct state_marker *marker, const char *bo
         return "the boot id of the machine cannot be read";
     if (strcmp(marker->boot_id, boot_id) != 0)
         return "the machine was rebooted";
+    if (!marker->trusted && !marker->clean)
+        return "the previous arbiter ended before it could record everything";
     if (!marker->trusted)
         return "the previous arbiter could not record everything";
     if (marker->clean) {

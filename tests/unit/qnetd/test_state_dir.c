@@ -76,7 +76,7 @@ static void begin_knowing_life(void)
     state_dir_touch(&state_dir);
 }
 
-static void end_life(void)
+static void end_life_without_flush(void)
 {
     struct pid_lock_trace directory;
 
@@ -85,11 +85,18 @@ static void end_life(void)
     pid_lock_release(&lock);
 }
 
+static void end_life(void)
+{
+    state_dir_flush(&state_dir);
+    end_life_without_flush();
+}
+
 /* Ends the run as a kill would: descriptors are closed, and the files stay as they are. */
 static void crash(void)
 {
     close(state_dir.marker_fd);
     close(state_dir.fd);
+    deferred_files_fini(&state_dir.deferred);
     free(state_dir.path);
     free(state_dir.failed_names);
     pid_lock_release(&lock);
@@ -333,6 +340,115 @@ TEST(arbiter_runs_without_persistence_if_the_directory_is_unusable)
     assert_int_equal(state_dir_status(&state_dir), STATE_DIR_OFF);
     assert_int_equal(persist(name_a), ARBITER_PERSIST_VOLATILE);
     state_dir_forget(&state_dir, name_a);
+    end_life();
+}
+
+/* Starts a run that defers its writes, after one that has left a trusted record of cluster a. */
+static void begin_deferring_life(void)
+{
+    begin_knowing_life();
+    persist(name_a);
+    end_life();
+    assert_true(begin_life());
+    state_dir_defer(&state_dir);
+    state_dir_touch(&state_dir);
+}
+
+TEST(deferred_record_survives_a_run_in_which_its_cluster_never_connects)
+{
+    begin_deferring_life();
+    end_life();
+    assert_true(begin_life());
+    assert_string_equal(restored, "a");
+    end_life();
+}
+
+TEST(clean_exit_writes_the_deferred_changes)
+{
+    begin_deferring_life();
+    assert_int_equal(state_dir_rewrite(&state_dir, name_b, (const uint8_t *)"old", 3), ARBITER_PERSIST_DONE);
+    assert_int_equal(persist(name_b), ARBITER_PERSIST_DONE);
+    state_dir_forget(&state_dir, name_a);
+    end_life();
+    assert_true(begin_life());
+    assert_string_equal(restored, "b");
+    end_life();
+}
+
+TEST(kill_of_a_deferring_run_leaves_neither_trust_nor_outdated_records)
+{
+    begin_deferring_life();
+    persist(name_b);
+    crash();
+    assert_false(begin_life());
+    assert_string_equal(restored, "");
+    end_life();
+}
+
+TEST(deferred_records_are_not_trusted_after_a_kill_before_the_marker)
+{
+    begin_deferring_life();
+    state_dir_flush(&state_dir);
+    crash();
+    assert_false(begin_life());
+    end_life();
+}
+
+TEST(deferred_records_are_not_trusted_if_one_cannot_be_written)
+{
+    begin_deferring_life();
+    persist(name_b);
+    assert_int_equal(mkdirat(state_dir.fd, "cluster-a.grants", 0700), 0);
+    state_dir_flush(&state_dir);
+    assert_int_equal(unlinkat(state_dir.fd, "cluster-a.grants", AT_REMOVEDIR), 0);
+    end_life_without_flush();
+    assert_false(begin_life());
+    end_life();
+}
+
+TEST(deferred_records_are_not_trusted_if_one_could_not_be_moved_into_memory)
+{
+    begin_knowing_life();
+    assert_int_equal(mkdirat(state_dir.fd, "cluster-a.grants", 0700), 0);
+    state_dir_defer(&state_dir);
+    assert_int_equal(state_dir_status(&state_dir), STATE_DIR_FAILING);
+    assert_int_equal(unlinkat(state_dir.fd, "cluster-a.grants", AT_REMOVEDIR), 0);
+    end_life();
+    assert_false(begin_life());
+    end_life();
+}
+
+TEST(writes_are_not_deferred_while_the_marker_says_trusted)
+{
+    begin_knowing_life();
+    close(state_dir.marker_fd);
+    state_dir.marker_fd = openat(state_dir.fd, "marker", O_RDONLY);
+    state_dir_defer(&state_dir);
+    persist(name_b);
+    crash();
+    assert_true(begin_life());
+    assert_string_equal(restored, "b");
+    end_life();
+}
+
+TEST(deferring_run_that_records_no_grants_leaves_no_records)
+{
+    begin_deferring_life();
+    end_life();
+    assert_true(begin_life_that(false));
+    state_dir_defer(&state_dir);
+    end_life();
+    assert_false(begin_life());
+    assert_string_equal(restored, "");
+    end_life();
+}
+
+TEST(time_for_which_an_exit_waits_for_the_disk_counts_as_downtime)
+{
+    begin_deferring_life();
+    state_dir.alive_ms -= 61000;
+    end_life();
+    assert_false(begin_life());
     end_life();
 }
 
