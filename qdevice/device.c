@@ -508,6 +508,7 @@ static void reload(void *context)
         device->credentials = fresh;
         log_line(LOG_NOTICE, "Reload: new connections use the certificates just read");
         condition_clear(CONDITION_CERTIFICATES_UNUSABLE);
+        step(device, &(struct agent_event){.type = AGENT_EV_CREDENTIALS});
     } else if (device->credentials == NULL) {
         log_line(LOG_ERR, "Reload failed: %s", why.text);
     } else {

@@ -121,6 +121,7 @@ static void on_config(struct agent *a, const struct agent_config *config)
         extended_limit(a, 0, "the node list has changed");
     extended_limit(a, config->without_arbiter_s, "quorum.device.net.without_arbiter is 0");
     take_config(a, config);
+    link_forget_refusals(a);
     election_on_config(a, !a->configured);
     a->configured = true;
     if (other_pace)
@@ -171,6 +172,7 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
     node_set_assign(&a->members, event->u.nodelist.members, event->u.nodelist.member_count);
     a->has_ring = true;
     a->ring = event->u.nodelist.ring_id;
+    link_forget_refusals(a);
     weight_on_ring(a);
     without_arbiter_on_ring(a, &former);
     node_set_fini(&former);
@@ -368,6 +370,9 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         return;
     case AGENT_EV_PEER_VOTES:
         election_on_peer_votes(a);
+        return;
+    case AGENT_EV_CREDENTIALS:
+        link_forget_refusals(a);
         return;
     case AGENT_EV_SHUTDOWN:
         if (event->u.stopping != NULL)

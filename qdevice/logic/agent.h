@@ -156,6 +156,7 @@ enum agent_event_type {
     AGENT_EV_GROUP_MESSAGE,
     AGENT_EV_PEER_VOTES,  /* votequorum shows that agent_watched_node() has a device's vote */
     AGENT_EV_CONFIRM_OFF, /* an administrator says that a node is off; see agent_check_confirm_off */
+    AGENT_EV_CREDENTIALS, /* the certificates have been reloaded */
     AGENT_EV_SHUTDOWN,
     AGENT_EV_TIME
 };

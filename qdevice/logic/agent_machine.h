@@ -67,6 +67,14 @@ struct override {
     bool is_forced;
 };
 
+/* An unbroken series of attempts that have failed because of a certificate (link.c). */
+struct agent_refusals {
+    uint32_t addresses; /* how many addresses of the present host have refused */
+    uint32_t hosts;     /* how many hosts have refused in a row; a host counts again in each round */
+    uint64_t since_ms;  /* when the first of these hosts refused */
+    bool is_pausing;    /* idle_until_ms is the end of a long pause */
+};
+
 struct agent {
     /* The configuration. The agent owns these copies. */
     bool configured;
@@ -117,6 +125,7 @@ struct agent {
     uint32_t attempt_ms;       /* the timeout for a TCP connection; grows until the first session */
     uint32_t pause_ms;         /* the next pause between attempts, before jitter */
     uint32_t failures;         /* consecutive failed attempts */
+    struct agent_refusals refusals;
     bool has_certificate;
     bool secured;
     bool ours;
@@ -286,6 +295,10 @@ void link_take_detour(struct agent *a);
  * Closes the connection, or abandons the attempt. The agent stays away until link_begin() or link_return().
  */
 void link_leave(struct agent *a, bool clean_shutdown);
+/* Notes that the present attempt is about to fail because of this node's certificate, or the arbiter's. */
+void link_note_refused_certificate(struct agent *a);
+/* Returns to the normal pace of attempts. A long pause after refused certificates ends at once. */
+void link_forget_refusals(struct agent *a);
 /* Reconnects to the same host after link_leave. */
 void link_return(struct agent *a);
 /* Reconnects after a change of the configuration, such as the list of hosts or a value that INIT carries. */

@@ -161,6 +161,7 @@ static void on_init_refused(struct agent *a, enum wire_error error)
                   "value on all nodes");
         return;
     case WIRE_ERROR_NAME_TAKEN:
+        link_note_refused_certificate(a);
         link_drop(a, OBSTACLE_SETTINGS,
                   "it serves another cluster of this name, whose certificates have another identity: "
                   "rename one of them (totem.cluster_name) and enrol its nodes again; if they are the "

@@ -13,6 +13,14 @@
 /* The round trips needed for TCP, PREINIT, TLS and INIT together. */
 #define HANDSHAKE_ROUND_TRIPS 5
 
+/*
+ * A refused certificate stays refused until an administrator acts, and a handshake every second would cost
+ * tens of gigabytes a month. So after REFUSED_MS of nothing but refusals, each round of the hosts is followed
+ * by a pause of up to LONG_PAUSE_MS.
+ */
+#define REFUSED_MS 60000
+#define LONG_PAUSE_MS 15000
+
 static const char *host_name(const struct agent *a)
 {
     return a->hosts[a->host];
@@ -66,6 +74,62 @@ void link_on_answer(struct agent *a)
     agent_act_resolved(a, CONDITION_ARBITER_CONNECTION);
 }
 
+/* ---- refused certificates ---- */
+
+void link_note_refused_certificate(struct agent *a)
+{
+    a->refusals.addresses++;
+}
+
+void link_forget_refusals(struct agent *a)
+{
+    if (a->refusals.is_pausing)
+        a->idle_until_ms = a->now_ms;
+    a->refusals = (struct agent_refusals){0};
+}
+
+/*
+ * Counts a host whose addresses have all failed. One refusal is enough, since another address of the same
+ * arbiter may have no route. In a group, however, that address may be the arbiter that serves this cluster.
+ */
+static void count_failed_host(struct agent *a)
+{
+    struct agent_refusals *refusals = &a->refusals;
+
+    if (refusals->addresses == 0 || (a->group != 0 && refusals->addresses < a->address_count)) {
+        link_forget_refusals(a);
+        return;
+    }
+    if (refusals->hosts == 0)
+        refusals->since_ms = a->now_ms;
+    refusals->hosts++;
+    refusals->addresses = 0;
+}
+
+/*
+ * Returns whether a long pause is due. A node that still votes must reconnect before its right to do so ends.
+ */
+static bool needs_long_pause(const struct agent *a)
+{
+    if (vote_rides(a) || without_arbiter_may_vote(a))
+        return false;
+    return a->host == 0 && a->refusals.hosts >= a->config.host_count &&
+           a->now_ms - a->refusals.since_ms >= REFUSED_MS;
+}
+
+/*
+ * Returns whether the connection has ended because one side does not accept the other's certificate. For a
+ * certificate that is revoked or names another cluster, an arbiter sends no alert, but closes the connection
+ * after the handshake.
+ */
+static bool is_refused_certificate(const struct agent *a, enum obstacle obstacle)
+{
+    if (obstacle == OBSTACLE_UNKNOWN)
+        return a->link == AGENT_INIT && a->secured;
+    return obstacle == OBSTACLE_REFUSED || obstacle == OBSTACLE_EXPIRED_HERE ||
+           obstacle == OBSTACLE_EXPIRED_THERE;
+}
+
 /* ---- from one attempt to the next ---- */
 
 static bool knows_addresses(const struct agent *a)
@@ -84,6 +148,7 @@ static void resolve(struct agent *a)
     if (knows_addresses(a) && (!a->waits_for_lookup || vote_rides(a)))
         timeout_ms = a->config.timing.attempt_ms;
     a->link = AGENT_RESOLVING;
+    a->refusals.is_pausing = false;
     a->remembering = false;
     a->conn++; /* so that an answer to an older lookup is recognised */
     a->lookup_until_ms = a->now_ms + timeout_ms;
@@ -126,7 +191,11 @@ static void pause_link(struct agent *a)
 {
     a->link = AGENT_IDLE;
     a->host = (a->host + 1) % a->config.host_count;
-    a->idle_until_ms = a->now_ms + jittered(a, a->pause_ms);
+    a->refusals.is_pausing = needs_long_pause(a);
+    if (a->refusals.is_pausing)
+        a->idle_until_ms = a->now_ms + MIN(jittered(a, LONG_PAUSE_MS), LONG_PAUSE_MS);
+    else
+        a->idle_until_ms = a->now_ms + jittered(a, a->pause_ms);
     a->pause_ms =
         a->pause_ms * 2 < a->config.timing.pause_ms_max ? a->pause_ms * 2 : a->config.timing.pause_ms_max;
 }
@@ -161,6 +230,7 @@ static void fail(struct agent *a)
         connect_next(a);
         return;
     }
+    count_failed_host(a);
     if (has_other_hosts_in_group(a) && a->failures < a->config.host_count)
         resolve_next_host(a);
     else
@@ -171,6 +241,7 @@ static void end_session(struct agent *a)
 {
     if (a->link != AGENT_READY)
         return;
+    link_forget_refusals(a);
     vote_on_session_end(a);
     a->lists_sent = false;
     a->connected_ms = 0;
@@ -212,6 +283,7 @@ void link_leave(struct agent *a, bool clean_shutdown)
     if (a->link != AGENT_IDLE)
         agent_act_close(a, clean_shutdown);
     end_session(a);
+    link_forget_refusals(a);
     a->link = AGENT_IDLE;
     a->idle_until_ms = AGENT_NEVER;
 }
@@ -338,6 +410,8 @@ void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *t
 {
     if (a->link == AGENT_IDLE || a->link == AGENT_RESOLVING)
         return;
+    if (is_refused_certificate(a, obstacle))
+        link_note_refused_certificate(a);
     if (a->link == AGENT_INIT && a->secured && a->addresses_left > 1)
         note_problem(a, obstacle,
                      "not accepted at address %u of %u (%s); another arbiter may serve this cluster: trying "

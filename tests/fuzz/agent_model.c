@@ -503,6 +503,7 @@ static void note_event(struct agent_model *model, const struct agent_event *even
     case AGENT_EV_GROUP_MESSAGE:
     case AGENT_EV_WEIGHT:
     case AGENT_EV_PEER_VOTES:
+    case AGENT_EV_CREDENTIALS:
     case AGENT_EV_CONFIRM_OFF:
     case AGENT_EV_CORE_QUORUM:
     case AGENT_EV_UNREADABLE:

@@ -5,6 +5,7 @@ qdevice_tests = \
 	tests/unit/qdevice/test_agent_extended \
 	tests/unit/qdevice/test_agent_hostile \
 	tests/unit/qdevice/test_agent_link \
+	tests/unit/qdevice/test_agent_refused \
 	tests/unit/qdevice/test_agent_state \
 	tests/unit/qdevice/test_agent_status \
 	tests/unit/qdevice/test_agent_vote \
@@ -27,6 +28,8 @@ $(qdevice_tests): $(filter %.a,$(qdevice_test_libs))
 
 tests_unit_qdevice_test_agent_hostile_SOURCES = tests/unit/qdevice/test_agent_hostile.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_link_SOURCES = tests/unit/qdevice/test_agent_link.c tests/unit/qdevice/agent_driver.c
+tests_unit_qdevice_test_agent_refused_SOURCES = tests/unit/qdevice/test_agent_refused.c \
+	tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_extended_SOURCES = tests/unit/qdevice/test_agent_extended.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_state_SOURCES = tests/unit/qdevice/test_agent_state.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_weight_SOURCES = tests/unit/qdevice/test_agent_weight.c tests/unit/qdevice/agent_driver.c

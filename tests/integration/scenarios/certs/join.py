@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import signal
 import socket
 import ssl
 import time
@@ -286,6 +287,35 @@ def test_certs_join_renewed_and_revoked__node_returns_only_with_a_new_code(lab):
     enrolment.arbiter.stop()
     enrolment.arbiter.start()
     assert connected() == [], "nodes that come back after a restart"
+
+
+def test_certs_revoked_for_a_minute__device_slows_down_until_it_has_a_new_certificate(lab):
+    """A revoked node retries every second for a minute, and then pauses for 7.5 to 15 s. A reload of its certificates
+    brings the normal pace back, and a new certificate the vote."""
+    enrolment = Enrolment(lab)
+    for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"]), strict=True):
+        enrolment.join(host, code)
+    enrolment.start_cluster()
+    cluster = enrolment.hands.cluster
+    node = cluster.nodes[1]
+
+    def connections():
+        names, values = re.findall(r"^Tcp: (.*)", run(node.host, "/usr/bin/cat", "/proc/net/snmp").out, re.M)
+        return int(dict(zip(names.split(), values.split()))["ActiveOpens"])
+
+    def attempts_within(seconds):
+        before = connections()
+        pause_ms(seconds * 1000)
+        return connections() - before
+
+    quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "n1")
+    cluster.wait_listed([2])
+    assert attempts_within(65) > 30
+    assert 1 <= attempts_within(30) <= 5
+    node.device.signal(signal.SIGHUP)
+    assert attempts_within(15) > 5
+    enrolment.join(node.host, enrolment.invite(nodes=["n1"])[0])
+    cluster.wait_all()
 
 
 def test_certs_renewal_with_explicit_curve__is_refused(lab):
