@@ -101,12 +101,19 @@ bool rollout_is_leader(const struct rollout *rollout)
     return leader_id(rollout) == rollout->own_id;
 }
 
+/* Returns whether a command runs on the peer, but has not told us yet which one. It may just be slow. */
+static bool has_yet_to_report(const struct rollout *rollout, const struct rollout_peer *peer)
+{
+    (void)rollout;
+    return peer->is_present && !peer->has_reported;
+}
+
 bool rollout_awaits(const struct rollout *rollout, const struct rollout_peer *peer)
 {
     const struct rollout_report *own = &rollout->own;
     bool writes_first = own->stage == ROLLOUT_STOPPED && peer->id == leader_id(rollout);
 
-    if (rollout_is_untouched(rollout) && peer->is_present && !peer->has_reported)
+    if (rollout_is_untouched(rollout) && has_yet_to_report(rollout, peer))
         return true;
     if (!takes_part(rollout, peer) || (own->is_undoing && cannot_have_written(peer)))
         return false;
@@ -176,7 +183,7 @@ static enum rollout_step after_action(const struct rollout *rollout)
 static enum rollout_step at_barrier(const struct rollout *rollout)
 {
     bool misses_one = any(rollout, is_missed);
-    uint64_t timeout_ms = misses_one ? ABSENT_MS : BARRIER_MS;
+    uint64_t timeout_ms = misses_one && !any(rollout, has_yet_to_report) ? ABSENT_MS : BARRIER_MS;
 
     /* Do not leave the device stopped for longer than necessary. */
     if (rollout->own.stage == ROLLOUT_STOPPED && nobody_can_write(rollout)) {

@@ -226,6 +226,27 @@ TEST(rollout_does_not_proceed_after_a_peer_reports_failure)
     assert_int_equal(rollout_next(&rollout), ROLLOUT_WAIT);
 }
 
+TEST(stalled_command_on_a_peer_is_not_taken_for_an_absent_one)
+{
+    static struct rollout rollout = {
+        .own_id = 2, .own = {.stage = ROLLOUT_STAGED, .needs_all = true}, .is_delivered = true};
+    struct rollout_peer *stalled = rollout_peer(&rollout, 1);
+
+    stalled->is_present = stalled->is_required = true;
+    rollout.waited_ms = 2 * ROLLOUT_STEP_MS;
+    assert_int_equal(rollout_next(&rollout), ROLLOUT_WAIT_LONG);
+    rollout.waited_ms = 4000;
+    assert_int_equal(rollout_next(&rollout), ROLLOUT_WAIT);
+
+    /* If other nodes are really absent, the user is sent only to those. */
+    rollout_peer(&rollout, 3)->is_required = true;
+    rollout_peer(&rollout, 4)->is_required = true;
+    assert_int_equal(rollout_next(&rollout), ROLLOUT_WAIT);
+    rollout_hear(&rollout, stalled, &rollout.own);
+    assert_int_equal(rollout_next(&rollout), ROLLOUT_WAIT_LONG);
+    assert_false(rollout_awaits(&rollout, stalled));
+}
+
 TEST(rerunning_the_command_completes_a_killed_rollout)
 {
     for (seed = 0; seed < SEEDS; seed++) {

@@ -12,7 +12,7 @@ import pytest
 from lab import admin
 from lab.admin import FAILED, WAITING, Site, conf, quorate, start_command, wait_idle, wait_votes
 from lab.certs_by_hand import run
-from lab.wait import wait_for
+from lab.wait import pause_ms, wait_for
 
 from .. import ANY_CORE, ANY_NODES
 
@@ -130,6 +130,28 @@ def test_setup_fault__at_any_step_keeps_the_old_state_or_a_retry_finishes(lab, k
                 break
         assert number > 3, f"only {number - 1} faults were injected at {call}"
     assert _foreign_files(site) == foreign, "the files that are not ours"
+    site.check_kept_quorum()
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_waiting_command_stalls__last_node_waits_for_it_and_finishes(lab):
+    """n1's waiting command is stopped for 5 s while the command runs on n2, which must not take it for absent."""
+    site = Site(lab)
+    first, second = site.nodes
+    site.stage_certificates()
+    wait_idle(site.nodes)
+    stalled = admin.start_waiting(first, *site.joining, "--yes")
+    stalled.signal(signal.SIGSTOP)
+    last = second.host.start(admin.command(*site.joining, "--yes"), log="quorate")
+
+    def commands_in_group():
+        return run(second.host, "/usr/sbin/corosync-cpgtool", "-d", ",").out.count("quorate-rollout")
+
+    wait_for("both commands in their group", lambda: commands_in_group() == 2, 60)
+    pause_ms(5000)
+    stalled.signal(signal.SIGCONT)
+    _finish([last, stalled], "after the stall")
+    assert "Waiting for" not in last.text() and "The cluster has 3 of 3 votes" in last.text(), last.text()
     site.check_kept_quorum()
 
 
