@@ -79,7 +79,8 @@ quorate_on_nodes = \
 	quorate/commands/node.c \
 	quorate/commands/peers.c \
 	quorate/gather/core.c \
-	quorate/gather/recorder.c
+	quorate/gather/recorder.c \
+	quorate/gather/votes.c
 quorate_anywhere = \
 	certs/tools/connect_test.c \
 	quorate/child.c \

@@ -15,6 +15,7 @@
 #include "common/log/condition.h"
 #include "common/os/qb_listener.h"
 #include "quorate/gather/gather.h"
+#include "quorate/gather/votes.h"
 #include "quorate/logic/facts/settings.h"
 
 #define CMAP_TEXT_SIZE 4096 /* longer values are not shown */
@@ -217,23 +218,6 @@ static void read_own_address(cmap_handle_t cmap, struct core_facts *core)
 
 /* ---- votes ---- */
 
-static void read_votes_of(votequorum_handle_t votequorum, struct node_facts *node)
-{
-    struct votequorum_info info;
-    cs_error_t result = votequorum_getinfo(votequorum, node->id, &info);
-
-    node->is_unseen = result == CS_ERR_NOT_EXIST;
-    if (result != CS_OK)
-        return;
-    node->votes = info.node_votes;
-    node->is_member = info.node_state == VOTEQUORUM_NODESTATE_MEMBER;
-    node->has_device = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_ALIVE) != 0;
-    node->has_device_vote = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0;
-    node->has_registered_device = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0;
-    node->left_without_device = !node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) == 0;
-    node->master_wins = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_MASTER_WINS) != 0;
-}
-
 static void on_members(votequorum_handle_t votequorum, uint64_t context, votequorum_ring_id_t ring,
                        uint32_t count, uint32_t ids[])
 {
@@ -248,27 +232,10 @@ static void on_members(votequorum_handle_t votequorum, uint64_t context, votequo
 
 static void read_votes(votequorum_handle_t votequorum, struct core_facts *core)
 {
-    struct votequorum_info own;
-
     if (votequorum_context_set(votequorum, core) == CS_OK &&
         votequorum_trackstart(votequorum, 0, CS_TRACK_CURRENT) == CS_OK)
         (void)votequorum_dispatch(votequorum, CS_DISPATCH_ALL);
-    if (votequorum_getinfo(votequorum, core->own_id, &own) == CS_OK) {
-        core->counts_votes = true;
-        core->quorate = (own.flags & VOTEQUORUM_INFO_QUORATE) != 0;
-        core->two_node = (own.flags & VOTEQUORUM_INFO_TWONODE) != 0;
-        core->wait_for_all = (own.flags & VOTEQUORUM_INFO_WAIT_FOR_ALL) != 0;
-        core->auto_tie_breaker = (own.flags & VOTEQUORUM_INFO_AUTO_TIE_BREAKER) != 0;
-        core->allow_downscale = (own.flags & VOTEQUORUM_INFO_ALLOW_DOWNSCALE) != 0;
-        core->last_man_standing = (own.flags & VOTEQUORUM_INFO_LAST_MAN_STANDING) != 0;
-        core->own_expected_votes = own.node_expected_votes;
-        core->expected_votes = own.highest_expected;
-        core->total_votes = own.total_votes;
-        core->quorum = own.quorum;
-        core->device_votes = own.qdevice_votes;
-    }
-    for (uint32_t i = 0; i < core->node_count; i++)
-        read_votes_of(votequorum, &core->nodes[i]);
+    gather_votes(votequorum, core);
 }
 
 /* Drops the nodes that are neither configured nor members. Corosync remembers every node that it has seen. */

@@ -16,6 +16,9 @@ quorate_tests = \
 	tests/unit/quorate/test_serve \
 	tests/unit/quorate/test_services \
 	tests/unit/quorate/test_target
+if BUILD_NODE
+quorate_tests += tests/unit/quorate/test_votes
+endif
 UNIT_TESTS += $(quorate_tests)
 quorate_test_libs = libunit.a libquorate_logic.a $(SHELL_LIBS)
 $(quorate_tests): LDADD = $(quorate_test_libs) $(CMOCKA_LIBS)
@@ -28,3 +31,4 @@ tests_unit_quorate_test_queue_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync
 tests_unit_quorate_test_quorate_samples_SOURCES = tests/unit/quorate/test_quorate_samples.c \
 	quorate/notify/notice_file.c
 tests_unit_quorate_test_quorate_samples_CPPFLAGS = $(SAMPLES_FLAGS)
+tests_unit_quorate_test_votes_SOURCES = tests/unit/quorate/test_votes.c quorate/gather/votes.c
