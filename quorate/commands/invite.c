@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <arpa/inet.h>
+#include <linux/in6.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,22 +22,42 @@ struct line {
 };
 
 /*
- * Guesses how nodes can reach this host. Prefers the address of the default route's interface, because an
- * address needs no DNS on the nodes. To find it, we connect a UDP socket, which sends nothing. Without a
- * default route, returns the host's name.
+ * Finds this host's address on the route to `target`, a numeric address. To do so, we connect a UDP socket,
+ * which sends nothing. Returns false if there is no route, or only a link-local IPv6 address.
+ */
+static bool find_source_address(const char *target, char host[HOST_SIZE])
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_DGRAM};
+    const int preference = IPV6_PREFER_SRC_PUBLIC;
+    struct sockaddr_storage source;
+    socklen_t size = sizeof(source);
+    struct addrinfo *found;
+    bool has_address;
+    int fd;
+
+    if (getaddrinfo(target, "9", &hints, &found) != 0)
+        return false;
+    fd = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    /* Avoid a temporary address (RFC 8981), which would be gone within days. */
+    if (found->ai_family == AF_INET6)
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &preference, sizeof(preference));
+    has_address =
+        connect(fd, found->ai_addr, found->ai_addrlen) == 0 &&
+        getsockname(fd, (struct sockaddr *)&source, &size) == 0 &&
+        getnameinfo((struct sockaddr *)&source, size, host, HOST_SIZE, NULL, 0, NI_NUMERICHOST) == 0;
+    close(fd);
+    freeaddrinfo(found);
+    return has_address && strncmp(host, "fe80:", 5) != 0;
+}
+
+/*
+ * Guesses how nodes can reach this host. Prefers the address of the default route's interface, IPv4 first,
+ * because an address needs no DNS on the nodes. Without a default route, returns the host's name.
  */
 static const char *guess_host(char host[HOST_SIZE])
 {
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(9)};
-    socklen_t size = sizeof(address);
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    bool has_route = inet_pton(AF_INET, "198.51.100.1", &address.sin_addr) == 1 &&
-                     connect(fd, (struct sockaddr *)&address, size) == 0 &&
-                     getsockname(fd, (struct sockaddr *)&address, &size) == 0;
-
-    close(fd);
-    if (has_route)
-        return inet_ntop(AF_INET, &address.sin_addr, host, HOST_SIZE);
+    if (find_source_address("198.51.100.1", host) || find_source_address("2001:db8::1", host))
+        return host;
     return gethostname(host, HOST_SIZE - 1) == 0 ? host : "";
 }
 
