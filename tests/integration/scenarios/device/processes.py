@@ -9,6 +9,8 @@ import signal
 import pytest
 
 from lab.our_device import (
+    HOLD_MS,
+    NOISE_MS,
     always_quorate,
     check_no_overlap,
     helper,
@@ -48,7 +50,8 @@ _BUSY_BESIDE = f"""
 def test_device_killed__voter_withdraws_the_vote_within_a_second(lab, arbiter):
     """Two nodes are split, and the holder's device is killed (SIGKILL). Its voter withdraws the vote within a second,
     whereas the upstream device's vote lasts for quorum.device.timeout. Restarted, the device gets the vote back from
-    our arbiter; upstream's has given it to the other node."""
+    our arbiter; upstream's has given it to the other node. That arbiter does so as soon as the connection closes, so
+    its ACK races with the voter's NO (docs/design/safety.md)."""
     _, cluster = our_cluster(lab, arbiter)
     split(cluster, 1, 2)
     start = now_ns()
@@ -65,10 +68,13 @@ def test_device_killed__voter_withdraws_the_vote_within_a_second(lab, arbiter):
         cluster.wait_quorate([2], not_quorate=[1])
         cluster.nodes[1].start_device()
         cluster.wait_votes({1: "NACK", 2: "ACK"})
-    check_no_overlap(lab)
+    healed = now_ns()
     cluster.heal()
     cluster.wait_all()
-    check_no_overlap(lab)
+    overlaps = [one for one in lab.contradictions(relapses=False) if one.ms > NOISE_MS]
+    assert len(overlaps) <= (1 if arbiter == "upstream" else 0), f"both quorate apart: {list(map(str, overlaps))}"
+    for overlap in overlaps:
+        assert start <= overlap.start_ns < healed and overlap.ms <= HOLD_MS, f"both quorate apart: {overlap}"
 
 
 @pytest.mark.mixes(*ANY_CORE)
