@@ -349,12 +349,12 @@ def _logged_votes(cluster):
     return votes
 
 
-def run(lab, plan, arbiter):
+def run(lab, plan, arbiter, arbiter_options=()):
     """Start a cluster, run the plan's accidents, and wait for the cluster to heal. Returns the `Record`."""
     lab.note(
         f"seed {plan.seed}; in the daemons' logs it is {time.strftime('%H:%M:%S')}.{time.time_ns() // 10**6 % 1000:03}"
     )
-    lab.arbiter(arbiter)
+    lab.arbiter(arbiter, arbiter_options)
     cluster = lab.cluster(wait=False, **vars(plan.config))
     record = Record(plan.config, lab.core_flavour, lab.device_flavour)
     round_ = _Round(lab, cluster, record)
