@@ -57,9 +57,9 @@ soak-sanitizers: sanitized-build ## every scenario under sanitizers: an hour
 	@.ci/packages test-all
 	@Q_BUILD=build-asan $(PYTEST_MANY) tests/integration/scenarios
 
-soak-accidents: test-build ## random accidents, beside upstream (MINUTES=, SEED=, ROUNDS="7 42"): an hour
+soak-accidents: test-build ## random accidents, beside upstream (MINUTES=, SEED=, ROUNDS="7 42", DISK=1): an hour
 	@$(SCRIPT_ENV) tests/integration/soak_accidents.py $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) \
-	    $(if $(ROUNDS),--rounds $(ROUNDS))
+	    $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(DISK),--disk)
 
 soak-careless: test-build ## a careless administrator tests "healthy" (MINUTES=, SEED=, ROUNDS=): two hours
 	@.ci/packages pacemaker

@@ -5,15 +5,19 @@ A test that takes `lab` runs in a sandbox of its own (lab/isolate.py), and ends 
 pytest shows its timeline, and its logs are kept. It is never repeated.
 """
 
+import contextlib
 import fcntl
+import pathlib
 import re
 import shutil
 import signal
+import tempfile
 
 import pytest
 
 from lab import isolate, runner
 from lab.cluster import Lab
+from lab.disk import Disk, missing as missing_for_disk
 from lab.programs import QUICK_START
 from lab.wait import Failure
 
@@ -75,6 +79,16 @@ def lab(request, scratch, mix) -> Lab:
     short_name = re.sub(r"__\w+", "", request.node.name, count=1)  # without the outcome, to keep paths short
     directory = short_name.removeprefix("test_").replace("[", "+").rstrip("]")
     return runner.make_lab(scratch, directory, mix)
+
+
+@pytest.fixture
+def disk():
+    """A `Disk`, which the test's sandbox and its hosts see at the same path."""
+    if lacking := runner.missing() or missing_for_disk():
+        pytest.skip(f"needs {lacking}")
+    with tempfile.TemporaryDirectory(prefix="qr-") as directory:
+        with contextlib.closing(Disk(pathlib.Path(directory, "disk"))) as mounted:
+            yield mounted
 
 
 def _run_in_lab(item, arguments, limit_s):

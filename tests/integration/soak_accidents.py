@@ -20,6 +20,7 @@ import time
 sys.dont_write_bytecode = True
 
 from lab import isolate, runner
+from lab.disk import Disk
 from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, UPSTREAM_DEVICE
 from lab.wait import Failure
 from soak import accounting, plan, rounds
@@ -38,6 +39,7 @@ def parse_arguments():
     parser.add_argument("--rounds", type=int, nargs="+", metavar="SEED", help="run exactly these seeds instead")
     parser.add_argument("--mix", choices=MIXES, action="append", help="only this mix; may be repeated")
     parser.add_argument("--jobs", type=int, default=2, help="seeds at a time (default %(default)s)")
+    parser.add_argument("--disk", action="store_true", help="give our arbiter a disk for its records, as on a NAS")
     parser.add_argument("--plan", action="store_true", help="print the accidents of --rounds, and run nothing")
     parser.add_argument("--keep", action="store_true", help="keep the logs of all rounds, each with its timeline")
     arguments = parser.parse_args()
@@ -70,7 +72,8 @@ def findings(record):
 class Round:
     """One seed with one mix, in a sandbox of its own. It leaves its timeline in a file."""
 
-    def __init__(self, seed, mix_name, scratch):
+    def __init__(self, seed, mix_name, scratch, on_disk):
+        self.on_disk = on_disk
         self.seed = seed
         self.mix_name = mix_name
         self.lab = runner.make_lab(scratch, f"{seed}-{mix_name}", MIXES[mix_name])
@@ -80,7 +83,10 @@ class Round:
     def _run(self):
         with self.lab as lab:
             try:
-                record = rounds.run(lab, plan.draw(self.seed), lab.arbiter_flavour)
+                options = []
+                if self.on_disk and lab.arbiter_flavour == "ours":
+                    options = Disk(lab.scratch / "disk").arbiter_options  # the mount ends with the sandbox
+                record = rounds.run(lab, plan.draw(self.seed), lab.arbiter_flavour, options)
                 for at_ns, text in findings(record):
                     lab.timeline.add(at_ns, text)
                 for host in lab.hosts:
@@ -96,7 +102,7 @@ def run_all(seeds, mix_names, scratch, arguments):
     try:
         while True:
             if len({one.seed for one in active}) < arguments.jobs and (seed := next(seeds, None)) is not None:
-                active += [Round(seed, name, scratch) for name in mix_names]
+                active += [Round(seed, name, scratch, arguments.disk) for name in mix_names]
             if not active:
                 return
             for one in [one for one in active if one.job.is_over()]:
@@ -139,7 +145,8 @@ def report(one, row, owed, arguments):
             *problem.splitlines(),
             *(one.timeline.read_text(encoding="utf-8").splitlines() if one.timeline.exists() else ()),
             f"logs: {one.lab.scratch}",
-            f"replay: sudo Q_BUILD={os.environ['Q_BUILD']} {sys.argv[0]} --rounds {one.seed} --mix {one.mix_name}",
+            f"replay: sudo Q_BUILD={os.environ['Q_BUILD']} {sys.argv[0]} --rounds {one.seed} --mix {one.mix_name}"
+            + (" --disk" if one.on_disk else ""),
         ]:
             say(f"# {line}")
     elif not arguments.keep:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Docker runs the arbiter's image in a network of its own, with the commands of docs/howto/nas.md. This machine is a
 node of the arbiter's cluster."""
+import contextlib
 import os
 import pathlib
 import re
@@ -10,6 +11,8 @@ import time
 
 import pytest
 
+from lab.disk import Disk
+from lab.wait import wait_for
 from packages.system import block, configure_node, install, must, run
 
 VOLUME = pathlib.Path("/var/lib/docker/volumes/quorate/_data")
@@ -47,6 +50,20 @@ def wait_for_vote():
     within(60, "corosync-qdevice-tool -s", r"^Vote:[ \t]*Yes")
 
 
+def hold_vote(seconds):
+    """The node must have the vote for this long."""
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        within(0, "corosync-qdevice-tool -s", r"^Vote:[ \t]*Yes")
+        time.sleep(0.2)
+
+
+def wait_until_all_grants_are_known():
+    """Wait for the 21 s that the fixture `arbiter` has chosen. The marker says when they began."""
+    since_s = int(re.search(r"^unknown (\d+)", (VOLUME / "run/state/marker").read_text(), re.M)[1]) / 1000
+    wait_for("the end of the grace period", lambda: time.clock_gettime(time.CLOCK_BOOTTIME) > since_s + 22, 60)
+
+
 @pytest.fixture(scope="module")
 def network():
     """The prefix that runs a command in the network of Docker and the node."""
@@ -59,7 +76,16 @@ def network():
 
 
 @pytest.fixture(scope="module")
-def docker(network):
+def disk():
+    """Docker's volumes are on a file system of their own."""
+    install("e2fsprogs")
+    with contextlib.closing(Disk(VOLUME.parents[1])) as mounted:
+        (mounted.path / "lost+found").rmdir()  # Docker would take it for a volume
+        yield mounted
+
+
+@pytest.fixture(scope="module")
+def docker(network, disk):
     """Docker runs, and has loaded the image."""
     # Debian 13 has a separate package with the command.
     install("docker.io $(apt-cache pkgnames docker-cli) docker-compose curl iptables iproute2 psmisc")
@@ -132,10 +158,34 @@ def test_commands_of_the_page_work(backup):
     must(page("look"))
 
 
+def test_idle_container_writes_nothing_to_its_volume(node, disk):
+    wait_for_vote()
+    wait_for("12 s without a write", lambda: disk.is_idle_during(lambda: hold_vote(12)), 60)
+
+
+def test_vote_is_kept_and_granted_while_the_volume_is_frozen(node, network, disk):
+    wait_for_vote()
+    with disk.frozen():
+        hold_vote(25)
+        must("corosync-qdevice-tool -H")
+        within(60, "corosync-qdevice", prefix=network)  # it fails until the old one has exited
+        wait_for_vote()
+
+
+def test_restart_keeps_the_grants_but_a_kill_does_not(node):
+    wait_until_all_grants_are_known()
+    must("docker restart quorate")
+    within(20, f"{ANSWERS} --format=json", '"complete_at_start": *true')
+    wait_for_vote()
+    must("docker kill quorate; docker wait quorate; docker start quorate")
+    within(20, f"{ANSWERS} --format=json", "ended before it could record everything")
+    wait_for_vote()
+
+
 def test_recreated_with_compose(node, network):
-    """After a kill the arbiter still knows the votes that it has granted. A second container shows the status page."""
-    within(60, f"cat {VOLUME}/run/state/marker", "^unknown 0*$")
-    must("docker rm -f quorate")
+    """After a stop the arbiter still knows the votes that it has granted. A second container shows the status page."""
+    wait_until_all_grants_are_known()
+    must("docker stop quorate; docker rm quorate")
     os.mkdir("/arbiter")
     pathlib.Path("/arbiter/compose.yaml").write_text(page("compose") + "\n", encoding="utf-8")
     must("docker-compose -f /arbiter/compose.yaml up -d", network)

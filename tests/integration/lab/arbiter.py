@@ -25,6 +25,7 @@ ARBITER_NUMBER = 254
 
 READY_S = 10
 KNOWN_S = 40
+RUN_DIR = "/run/corosync-qnetd"
 
 
 class Arbiter:
@@ -155,13 +156,17 @@ class Arbiter:
         """Run corosync-qnetd-tool beside it (default: of the same flavour); returns a `Result`."""
         return self.host.run([program("corosync-qnetd-tool", flavour or self.flavour), *options], env={"LC_ALL": "C"})
 
-    def know_all(self) -> None:
+    def know_all(self, run_dir: str | pathlib.Path = RUN_DIR) -> None:
         """Make it an arbiter that has been running for long: it knows that no votes from before its start are
-        outstanding, and need not wait for their end (19 s). Only before any cluster has been served."""
+        outstanding, and need not wait for their end (19 s). Only before any cluster has been served. `run_dir` has
+        its lock file."""
         if self.flavour != "ours":
             return
-        self.kill()
-        for marker in pathlib.Path(f"/proc/{self.host.pid}/root/run/corosync-qnetd").glob("*/marker"):
+        if run_dir == RUN_DIR:
+            self.kill()
+        else:
+            self.stop()  # on a disk, only a clean exit leaves trusted records
+        for marker in pathlib.Path(f"/proc/{self.host.pid}/root{run_dir}").glob("*/marker"):
             text, found = re.subn(r"(?m)^unknown [0-9]+$", f"unknown {0:020}", marker.read_text(encoding="ascii"))
             check(found == 1, f"no start is noted in {marker}")
             marker.write_text(text, encoding="ascii")
