@@ -4,8 +4,8 @@
  *
  *     {"100": {"local/n2": {"fail_count": 0, "last_sync": 1700000000, ...}}}
  *
- * Here, 100 is the guest and n2 the target. fail_count counts the failures in a row, and last_sync is when the
- * last successful run began. Whatever is missing counts as 0, and that includes the file itself.
+ * Here, 100 is the guest and n2 the target. fail_count counts the failures in a row, and last_sync is when
+ * the last successful run began. Whatever is missing counts as 0, and that includes the file itself.
  */
 #include "probe/jobs.h"
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The state of Proxmox VE's replication jobs. */
+/*
+ * Reads the state of Proxmox VE's replication jobs from its files. It reports only the facts, and
+ * quorate/logic/doctor/replication.c decides what they mean.
+ */
 #ifndef QUORATE_PROBE_JOBS_H
 #define QUORATE_PROBE_JOBS_H
 

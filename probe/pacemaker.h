@@ -120,7 +120,7 @@ struct name resource_service(const xmlNode *resource);
 
 enum role { ROLE_STOPPED, ROLE_STARTED, ROLE_PROMOTED };
 
-/* Returns the highest role of the resource's service: ROLE_PROMOTED if it is promotable, else ROLE_STARTED. */
+/* Returns the highest role of the resource's service: ROLE_PROMOTED only if it is promotable. */
 enum role resource_full_role(const struct state *state, const xmlNode *resource);
 
 /*

@@ -228,9 +228,9 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
 }
 
 /*
- * Gives the steps of "Start a cluster that has stopped" in docs/howto/replicated-data.md. The units are disabled
- * first, because Pacemaker fences its own node if a stop fails, and the node would then boot and rejoin.
- * The sync makes sure that this change survives if fencing cuts the power.
+ * Gives the steps of "Start a cluster that has stopped" in docs/howto/replicated-data.md. The units are
+ * disabled first, because Pacemaker fences its own node if a stop fails, and the node would then boot and
+ * rejoin. The sync makes sure that this change survives if fencing cuts the power.
  */
 static void say_how_to_keep_out(const char *current, struct finding *f)
 {

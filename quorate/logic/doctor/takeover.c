@@ -21,8 +21,8 @@ static const char *const blockers[] = {
 /* ---- one service ---- */
 
 /*
- * Returns whether this instance has to move if its node goes down. An instance of a clone or bundle does not have to
- * move if another available node runs that service in the same role or a higher one.
+ * Returns whether this instance has to move if its node goes down. An instance of a clone or bundle does not
+ * have to move if another available node runs that service in the same role or a higher one.
  */
 static bool must_move(const struct services_report *report, const struct service *service)
 {

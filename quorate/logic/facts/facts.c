@@ -435,3 +435,8 @@ unsigned facts_lacking(const struct facts *facts)
         lacking |= NEEDS_EXAMINATION;
     return lacking;
 }
+
+bool facts_services_are_unknown(const struct facts *facts)
+{
+    return facts->services.problem[0] != '\0' && !facts->services.is_stopped;
+}

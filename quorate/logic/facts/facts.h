@@ -630,4 +630,10 @@ bool facts_missing_were_shut_down(const struct facts *facts);
 /* Finds a node by its name or, failing that, by its ID. Returns NULL if there is no such node. */
 const struct node_facts *facts_find_node(const struct core_facts *core, const char *word);
 
+/*
+ * Returns whether the probe or the resource manager has failed to answer. A manager that is merely stopped
+ * does not count, because the probe then reads its configuration.
+ */
+bool facts_services_are_unknown(const struct facts *facts);
+
 #endif

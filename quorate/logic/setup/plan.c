@@ -101,7 +101,7 @@ enum q_err plan_choose_stale_node(const struct facts *facts, struct conf_request
 
     if (request->stale_node != NULL || !stale_rule_may_matter(facts))
         return Q_OK;
-    if (services_are_unknown(facts) && !is_settled)
+    if (facts_services_are_unknown(facts) && !is_settled)
         return q_fail(why, Q_ERR_INVALID,
                       "%s So it is unknown whether the cluster has replicated data, and nothing was changed. "
                       "On every node, add --stale-node=wait if it has, or else --stale-node=vote.",
@@ -419,7 +419,7 @@ static void show_unknown_services(const struct facts *facts, struct q_buf *out)
 {
     char text[FACTS_WHY_SIZE] = "";
 
-    if (!services_are_unknown(facts))
+    if (!facts_services_are_unknown(facts))
         return;
     SAY(text,
         "%s So it is unknown whether this change suits the services, their fencing and the watchdog. "

@@ -9,11 +9,6 @@
 
 /* ---- what runs where ---- */
 
-bool services_are_unknown(const struct facts *facts)
-{
-    return facts->services.problem[0] != '\0' && !facts->services.is_stopped;
-}
-
 const struct services_node *services_find_node(const struct facts *facts, const struct node_facts *node)
 {
     for (uint32_t i = 0; i < facts->services.node_count; i++) {

@@ -10,12 +10,6 @@
 
 #include "quorate/logic/words/words.h"
 
-/*
- * Returns whether the probe or the resource manager has failed to answer. A manager that is merely stopped
- * does not count, because the probe then reads its configuration.
- */
-bool services_are_unknown(const struct facts *facts);
-
 /* Returns what the probe says about a member; NULL if it says nothing, or the node is missing. */
 const struct services_node *services_node(const struct facts *facts, const struct node_facts *node);
 

@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "quorate/logic/words/services.h"
-
 static bool says_wait(const struct facts *facts)
 {
     return facts_conf_stale_waits(&facts->core.running);
@@ -28,7 +26,7 @@ static bool has_halves(const struct facts *facts)
 
 bool stale_may_have_promotable(const struct facts *facts)
 {
-    return facts->services.has_promotable || (services_are_unknown(facts) && !facts->proxmox.is_here);
+    return facts->services.has_promotable || (facts_services_are_unknown(facts) && !facts->proxmox.is_here);
 }
 
 bool stale_rule_may_matter(const struct facts *facts)
