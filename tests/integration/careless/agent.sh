@@ -3,6 +3,7 @@
 # The resource agent of the services in day.py, and under the names fence_* their fence agent.
 # A service is a file in /run that holds its role. The file /var/lib/faults/NAME.ACTION makes that action go wrong.
 # For the judge, /run/starting-NAME exists during a start, and a monitor that finds a failure leaves /run/noticed-NAME.
+# /run/stopping-NAME exists until a stop has succeeded, and each stop or demotion leaves /run/stopped-NAME.
 
 # Returns whether the action succeeds. A fault that has shown itself leaves a file in /run/shown.
 try() {
@@ -46,14 +47,20 @@ fence_*) fence ;;
     try start && echo started >"$state" && score -v 10
     ;;
 *:promote) try promote && echo promoted >"$state" && score -v 20 ;;
-*:demote) [ -e "$state" ] || exit 7 && echo started >"$state" && score -v 10 ;;
-*:stop) try stop && rm -f "$state" && score -D ;;
+*:demote)
+    : >"/run/stopped-$name"
+    [ -e "$state" ] || exit 7 && echo started >"$state" && score -v 10
+    ;;
+*:stop)
+    : >"/run/stopping-$name"
+    try stop && : >"/run/stopped-$name" && rm -f "$state" "/run/stopping-$name" && score -D
+    ;;
 *:monitor)
     if ! read -r role 2>/dev/null <"$state"; then
         [ "${OCF_RESKEY_CRM_meta_interval:-0}" = 0 ] || : >"/run/noticed-$name"
         exit 7
     fi
-    [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] || score -v 10
+    [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] || { rm -f "/run/stopping-$name" && score -v 10; }
     [ "$role" != promoted ] || exit 8
     ;;
 *) exit 3 ;;

@@ -15,14 +15,15 @@ from lab.inbox import Inbox
 from lab.net import Wires
 from lab.wait import check
 
-from . import judge
+from . import history, judge
+from .judge import ROLES
 from .site import Site
 
-ROLES = {"db": "promoted", "web": "started"}
 PHONE_NET = "arb2"
 BOOT_S = 15
 _ASK_S = 20
 _STOP_S = 150
+LIFE_S = 40
 
 _OPERATIONS = "".join(
     f'<op id="{{0}}-{action}" name="{action}" interval="0" timeout="60s"/>' for action in ("start", "stop", "promote")
@@ -64,6 +65,8 @@ class Day:
         self.disabled, self.left_alone = {}, {}
         """{command: the services that it has disabled, or keeps Pacemaker from running}"""
         self.record, self.steps = judge.Record(monitor_s), []
+        self.short_lived, self.crash_times = set(), []
+        """The services that crash whenever they have worked for LIFE_S, and when they did."""
         self._resources = _resources(monitor_s, meta)
         self._failure_timeout_s = meta["failure-timeout"] or math.inf
         self._next_question, self._question_count = 0, 0
@@ -80,8 +83,10 @@ class Day:
         for machine, number in zip(self.site.machines, (1, 2, 254)):
             lab.wires.plug(machine.host, PHONE_NET, number)
             machine.run(f"quorate notify {self.inbox.url}; quorate notify ntfy+{self.inbox.url}", ok=True)
+        check(self.wait(pacemaker.WAIT_S, self._have_histories_begun), "both nodes record the services")
         self.inbox.messages.clear()
         threading.Thread(target=self._watch, daemon=True).start()
+        check(self.wait(pacemaker.WAIT_S, lambda: self.record.samples), "the client watches")
 
     def _start_managers(self, site):
         cib = pacemaker.cib([1, 2], self._resources, _WEB_NEEDS_DB * self.web_needs_db, {"stonith-enabled": "true"})
@@ -102,6 +107,10 @@ class Day:
         except OSError:
             return None
 
+    def _have_histories_begun(self):
+        paths = [admin.root(node, "/var/lib/quorate/service-events") for node in self.nodes]
+        return all(path.exists() and f" running\t{name}\t" in path.read_text() for path in paths for name in ROLES)
+
     def working(self):
         return {name for name, role in ROLES.items() if any(self.role(node, name) == role for node in self.nodes)}
 
@@ -115,11 +124,14 @@ class Day:
     def down(self):
         return frozenset(self.enabled() - self.working())
 
+    def _is_split(self):
+        return any(net == "lan" for net, _ in list(self.pulled))
+
     def _at_risk(self):
         """Nodes that are apart depend on the arbiter. That sees no vote if it reaches no node."""
         running = {node.name for node in self.nodes if node in self.on and node not in self.stopped}
         connected = {name for name in running if self.arbiter in self.on and ("arb", name) not in self.pulled}
-        are_together = len(running) == 2 and not any(net == "lan" for net, _ in list(self.pulled))
+        are_together = len(running) == 2 and not self._is_split()
         return frozenset((set() if are_together else running - connected) | (set() if connected else {"arbiter"}))
 
     def shown_faults(self, machine):
@@ -138,12 +150,22 @@ class Day:
                 elif admin.root(node, f"/run/starting-{service}").exists():
                     yield node.name, service, "starting"
 
-    def _collect_noticed_failures(self):
+    def _marks(self, kind):
+        """Yields (node, service, path) of each file of this kind that the agent has left."""
         for node in self.nodes:
             for service in ROLES:
-                if (path := admin.root(node, f"/run/noticed-{service}")).exists():
-                    self.record.noticed.append((self.now(), service))
-                    path.unlink(missing_ok=True)
+                if (path := admin.root(node, f"/run/{kind}-{service}")).exists():
+                    yield node.name, service, path
+
+    def _collect_marks(self):
+        for node, service, path in self._marks("noticed"):
+            self.lab.note(f"a monitor on {node} misses {service}")
+            self.record.noticed.append((self.now(), service))
+            self.record.failures.append((self.now(), node, service))
+            path.unlink(missing_ok=True)
+        for _, service, path in self._marks("stopped"):
+            self.record.stops.append((self.now(), service))
+            path.unlink(missing_ok=True)
 
     def _watch(self):
         samples = self.record.samples
@@ -157,11 +179,13 @@ class Day:
                 at_risk=self._at_risk(),
                 roles=frozenset(self._roles()),
                 recorders=witnesses & self._quorate & {node.name for node in self.nodes if self.has_manager(node)},
+                stopping=frozenset((node, service) for node, service, _ in self._marks("stopping")),
+                is_split=self._is_split(),
             )
             if samples and samples[-1].down != sample.down:
                 self.lab.note(f"the client misses {' and '.join(sorted(sample.down)) or 'nothing'}")
             samples.append(sample)
-            self._collect_noticed_failures()
+            self._collect_marks()
             time.sleep(1)
 
     def messages(self):
@@ -210,17 +234,22 @@ class Day:
         self.lab.note(f"{machine.name}: page: {status['headline']['text']}: {states}")
         self._note_answer(machine, asked, "the page", status["headline"]["state"] == "ok", claims)
 
+    def _time_of(self, text):
+        return text and datetime.datetime.fromisoformat(text).timestamp() - time.time() + self.now()
+
     def read_history(self, machine):
-        began, outages = time.time() - self.now(), []
+        entries, outages = [], []
+        self.record.read_times[machine.name] = self.now()
         for event in map(json.loads, machine.quorate("--format=json", "log").out.splitlines()):
-            when = datetime.datetime.fromisoformat(event["time"]).timestamp() - began
-            self.lab.note(f"{machine.name}: history: {when:.0f} s: {event['text']}")
-            if event["name"] == "service_down":
-                outages.append(judge.Outage(event["node"], when, math.inf))
-            elif event["name"] in ("service_up", "service_disabled"):
-                last = max(i for i, one in enumerate(outages) if one.service == event["node"])
-                outages[last] = outages[last]._replace(end=when)
-        self.record.histories[machine.name] = outages
+            when, name, service = self._time_of(event["time"]), event["name"], event["node"]
+            self.lab.note(f"{machine.name}: history: {when:.0f} s: {event['text']} {event['cause'] or ''}")
+            since = self._time_of(event.get("since"))
+            entries.append(history.Entry(when, name, service, event.get("on"), since, event.get("unknown_s", 0)))
+            if name == "service_down":
+                outages.append(judge.Outage(service, when, math.inf))
+            elif name in ("service_up", "service_disabled"):
+                outages = [one._replace(end=min(one.end, when)) if one.service == service else one for one in outages]
+        self.record.histories[machine.name], self.record.entries[machine.name] = outages, entries
 
     def _ask(self):
         """Asks one node for its status and the other for its page. They take turns."""
@@ -283,6 +312,20 @@ class Day:
         if machine.node and machine not in self.manual:
             self.start_manager(machine)
 
+    def crash(self, service):
+        for machine in self.nodes:
+            if self.role(machine, service) == ROLES[service]:
+                machine.run(f"rm -f /run/service-{service}")
+
+    def _crash_short_lived(self):
+        first = self.now() - LIFE_S
+        for service in self.short_lived & self.working():
+            has_worked = all(service not in one.down for one in self.record.between(first, self.now()))
+            if has_worked and all(when < first for when in self.crash_times):
+                self.lab.note(f"{service} crashes")
+                self.crash_times.append(self.now())
+                self.crash(service)
+
     def _fence(self):
         """A node that is off stays off."""
         for machine in self.nodes:
@@ -302,6 +345,7 @@ class Day:
             if self.now() >= end:
                 return False
             self._fence()
+            self._crash_short_lived()
             for machine in [machine for machine, due in self.boot_times.items() if due <= self.now()]:
                 self.boot(machine)
             self._quorate = frozenset(one.name for one in self.nodes if one.node.watch.update().quorate)

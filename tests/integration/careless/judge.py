@@ -9,6 +9,7 @@ import dataclasses
 import re
 import typing
 
+ROLES = {"db": "promoted", "web": "started"}
 PROBE_S = 15
 CALM_S = 120
 _START_S = 2 * PROBE_S
@@ -33,6 +34,9 @@ class Sample(typing.NamedTuple):
     """(node, service, role) of each instance. The roles are "starting", "started" and "promoted"."""
     recorders: frozenset = frozenset()
     """The nodes that have quorum and run Pacemaker, and so must keep the services' history."""
+    stopping: frozenset = frozenset()
+    """(node, service) of each instance whose stop has begun, but has not succeeded."""
+    is_split: bool = False
 
 
 class Claim(typing.NamedTuple):
@@ -89,6 +93,16 @@ class Record:
     """(time, service) of each failure that a monitor has reported to Pacemaker."""
     histories: dict = dataclasses.field(default_factory=dict)
     """{node: its outages} at the end of the day."""
+    entries: dict = dataclasses.field(default_factory=dict)
+    """{node: its events about services} at the end of the day."""
+    read_times: dict = dataclasses.field(default_factory=dict)
+    """{node: when its history was read}"""
+    failures: list = dataclasses.field(default_factory=list)
+    """(time, node, service) of the failures in `noticed`."""
+    stops: list = dataclasses.field(default_factory=list)
+    """(time, service) of each stop and demotion. The client misses a restart that takes less than a second."""
+    cleanups: list = dataclasses.field(default_factory=list)
+    """The time of each cleanup."""
     excuses: collections.Counter = dataclasses.field(default_factory=collections.Counter)
 
     @property
@@ -212,11 +226,10 @@ def _watched_until(record, service, start, end, watchers):
 
 
 def _works(sample, service):
-    wanted = "promoted" if service == "db" else "started"
-    return any((name, role) == (service, wanted) for _, name, role in sample.roles)
+    return any((name, role) == (service, ROLES[service]) for _, name, role in sample.roles)
 
 
-def _is_only_restarted(record, service, start, end):
+def is_only_restarted(record, service, start, end):
     """Returns whether the service works on and off without failing, because it needs another that keeps dying."""
     has_failed = any(name == service and start <= when <= end for when, name in record.noticed)
     return not has_failed and any(_works(sample, service) for sample in record.between(start, end))
@@ -238,7 +251,7 @@ def wrong_histories(record):
         for service, start, end in _all_spells(record.samples):
             due = _watched_until(record, service, start, end, lambda sample: sample.recorders & {host})
             named = [one.service for one in outages if due and one.start <= due <= one.end]
-            if due and service not in named and not (named and _is_only_restarted(record, service, start, end)):
+            if due and service not in named and not (named and is_only_restarted(record, service, start, end)):
                 yield f"the history of {host} lacks the outage of {service} from {start:.0f} s to {end:.0f} s"
             if all(host in one.recorders and service not in one.explained for one in record.between(start, end)):
                 yield from _wrong_dates(record, host, Outage(service, start, end), due)

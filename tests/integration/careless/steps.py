@@ -2,7 +2,7 @@
 """What can happen during a day. A step takes the day and a random generator, and returns a function that undoes it,
 or None. The list follows Pacemaker's manual, and not what the doctor checks."""
 
-from .day import BOOT_S, ROLES
+from .day import BOOT_S, LIFE_S, ROLES
 
 STEPS = []
 _IDS = {"db": "db-clone", "web": "web"}
@@ -125,6 +125,7 @@ def change_fence_device(day, chance):
 
 
 def _clean_up(day):
+    day.record.cleanups.append(day.now())
     for machine in day.on.intersection(day.nodes):
         machine.run("rm -f /run/shown/*")
     day.run("timeout 10 crm_resource --cleanup")
@@ -197,17 +198,18 @@ def break_agent(day, machines, files, how):
     return repair
 
 
-def crash_service(day, service):
-    for machine in day.nodes:
-        if day.role(machine, service) == ROLES[service]:
-            machine.run(f"rm -f /run/service-{service}")
+def crash_slowly(day, service):
+    """Lets the service start slowly, and then work for long enough to be believed. That lasts until the evening."""
+    break_agent(day, day.nodes, [f"{service}.start"], "is slow")
+    day.tell(f"{service} crashes {LIFE_S} s after each start")
+    day.short_lived.add(service)
 
 
 @step
 def service_crashes(day, chance):
     service = _service(chance)
     day.tell(f"{service} crashes")
-    crash_service(day, service)
+    day.crash(service)
 
 
 @step
@@ -216,7 +218,7 @@ def service_breaks(day, chance):
     service, action = chance.choice([("db", "start"), ("db", "promote"), ("web", "start")])
     how = chance.choice(["fails", "fails slowly", "is slow", "does not last"])
     repair = break_agent(day, _some_nodes(day, chance), [f"{service}.{action}"], how)
-    crash_service(day, service)
+    day.crash(service)
     return repair
 
 

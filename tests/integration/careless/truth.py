@@ -5,11 +5,13 @@ import random
 
 from lab.wait import check
 
-from . import judge
+from . import history, judge
 from .day import BOOT_S, Day
-from .steps import STEPS, break_agent, crash_service
+from .steps import STEPS, break_agent, crash_slowly
 
 _PAUSES_S = (5, 30, 60)
+_SLOW_CRASHES = ["db", "web"] + [None] * 12
+"""The service that is in a slow crash loop all day, on one day in seven."""
 _EVENING_S = judge.CALM_S + 30
 _FAILOVER_S = 240
 """Enough for slow fencing, and for a slow stop, start and promotion."""
@@ -46,8 +48,17 @@ def _crash_with_slow_start(day):
 
 def _crash_loop(day):
     break_agent(day, day.nodes, ["web.start"], "does not last")
-    crash_service(day, "web")
+    day.crash("web")
     _wait_for_evening(day)
+
+
+def _slow_crash_loop(day):
+    def is_reported():
+        return any("db has failed" in one.title and not one.is_good_news for one in day.messages())
+
+    crash_slowly(day, "db")
+    check(day.wait(2 * _FAILOVER_S, lambda: len(day.crash_times) == 3), "db crashes three times")
+    check(day.wait(day.record.alarm_s, is_reported), "no message, although db has crashed three times")
 
 
 def _power_cut(day):
@@ -82,6 +93,7 @@ FIXED_DAYS = {
     "day-of-patches": _patch,
     "day-of-a-slow-start": _crash_with_slow_start,
     "day-of-a-crash-loop": _crash_loop,
+    "day-of-a-slow-crash-loop": _slow_crash_loop,
     "day-of-a-power-cut": _power_cut,
 }
 """The days that are not random, by their seeds."""
@@ -137,7 +149,10 @@ def run(lab, programs, seed):
     if seed in FIXED_DAYS:
         FIXED_DAYS[seed](day)
     else:
+        if service := random.Random(f"slow crashes of {seed}").choice(_SLOW_CRASHES):
+            crash_slowly(day, service)
         _play(day, chance)
+    day.short_lived.clear()
     record, evening = day.record, day.now()
     _remove_hidden_faults(day)
     settings = " ".join(f"{name}={value}" for name, value in {"interval": monitor_s, **meta}.items())
@@ -158,6 +173,7 @@ def run(lab, programs, seed):
         *judge.missing_alarms(record),
         *judge.false_alarms(record),
         *judge.wrong_histories(record),
+        *history.wrong_entries(record),
         *judge.floods([time for time, _ in day.steps], record.messages),
     ]
     check(not wrongs, "\n".join([f"{summary}: {''.join(wrongs[:1])}", *wrongs[1:]]))
