@@ -13,6 +13,7 @@
 #include "common/base/printable.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/words/served.h"
+#include "quorate/logic/words/vote.h"
 #include "quorate/logic/words/words.h"
 
 /*
@@ -160,92 +161,10 @@ static bool contains(const uint32_t *ids, uint32_t count, uint32_t id)
 
 /* ---- causes ---- */
 
-static const char *explain_refusal(enum cause_rule rule)
-{
-    switch (rule) {
-    case RULE_SERVICES:
-        return "The cluster was split, and the other side ran more of the services.";
-    case RULE_AVAILABLE:
-        return "The cluster was split, and more nodes on the other side could take services.";
-    case RULE_RAN_LAST:
-        return "The cluster was split, and the other side had run last.";
-    case RULE_HELD_BEFORE:
-        return "The cluster was split, and the other side already had the vote.";
-    case RULE_MORE_CONNECTED:
-        return "The cluster was split, and the other side had more connected nodes.";
-    case RULE_MAJORITY:
-        return "The cluster was split, and the other side was the majority.";
-    case RULE_LOWEST_ID:
-    case RULE_HIGHEST_ID:
-    case RULE_NAMED_NODE:
-        return "The cluster was split, and the tie-breaker favoured the other side.";
-    case RULE_SCORE:
-        return "The cluster was split, and the other side scored higher in connected nodes and heuristics.";
-    case RULE_NO_RIVAL:
-    case RULE_DISPUTED:
-    case RULE_NO_HALF:
-    case RULE_PROMISED:
-    case RULE_NONE:
-    case RULE_OTHER:
-        break;
-    }
-    return "The arbiter decided against this node's partition.";
-}
-
-/* Returns why the vote was lost, as a sentence about the past, or NULL if `why` does not describe a loss. */
-static const char *explain_loss(const struct cause *why)
-{
-    switch (why->vote) {
-    case VOTE_UNREACHABLE:
-        if (obstacle_in_fields(why->line) == OBSTACLE_NETWORK)
-            return "The arbiter did not answer.";
-        if (obstacle_in_fields(why->line) == OBSTACLE_PORT)
-            return "corosync-qnetd was not running, or its port was closed.";
-        return "The connection to the arbiter was lost.";
-    case VOTE_WITHHELD:
-        if (why->wait == WAIT_STALE)
-            return "Other nodes might have had newer data.";
-        return "The other node might still have held the vote under an extended lease.";
-    case VOTE_REFUSED:
-        return explain_refusal(why->rule);
-    case VOTE_STOPPED:
-        return "corosync-qdevice was stopped on this node.";
-    case VOTE_PROMISED:
-    case VOTE_PROMISED_TO_MEMBER:
-        return "This node had promised the vote to the other node.";
-    case VOTE_PROMISED_EARLIER:
-        return "This node had promised the vote to another node.";
-    case VOTE_COROSYNC_HUNG:
-        return "corosync did not answer on this node.";
-    case VOTE_UNDECIDED:
-        return "The arbiter did not decide before the vote's lease ended.";
-    case VOTE_NOT_REGISTERED:
-        return "corosync had dropped the device's registration.";
-    case VOTE_NOT_ACCEPTED:
-        return "corosync had not accepted the vote yet.";
-    case VOTE_ZERO_VOTES:
-        return "corosync gave the device no votes.";
-    case VOTE_DENIED:
-        return "The arbiter did not accept this node's connection.";
-    case VOTE_NO_RING:
-        return "corosync had not formed a ring yet.";
-    case VOTE_NEW_RING:
-        return "The other node had to be given time to notice a new ring.";
-    case VOTE_GRANTED:
-    case VOTE_ON_LEASE:
-    case VOTE_ELECTED:
-    case VOTE_FORCED:
-    case VOTE_NONE:
-    case VOTE_OTHER:
-        break;
-    }
-    return NULL;
-}
-
 static void explain_vote(const struct cause *why, char cause[EVENTS_CAUSE_SIZE])
 {
-    if (explain_loss(why) != NULL)
-        snprintf(cause, EVENTS_CAUSE_SIZE, "%s", explain_loss(why));
+    if (vote_explain_loss(why) != NULL)
+        snprintf(cause, EVENTS_CAUSE_SIZE, "%s", vote_explain_loss(why));
     else
         snprintf(cause, EVENTS_CAUSE_SIZE, "The device's status was \"%s\".", why->line);
     printable_disarm(cause, strlen(cause), false);

@@ -58,4 +58,7 @@ struct unlisted vote_unlisted(const struct core_facts *core, const struct cause 
 /* Returns whether the arbiter refuses the nodes that could win, because they are stale. */
 bool vote_waits_for_data(const struct cause *cause);
 
+/* Returns why the vote was lost, as a sentence about the past, or NULL if `why` does not describe a loss. */
+const char *vote_explain_loss(const struct cause *why);
+
 #endif
