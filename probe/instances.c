@@ -74,6 +74,44 @@ static json_t *map_monitors(const struct state *state)
     return monitors;
 }
 
+/* Corrects the role of the resource at `place` by one of that resource's pending operations. */
+static void correct_role(const struct state *state, const xmlNode *place, const xmlNode *operation)
+{
+    const char *node = xml_attribute(place, "name"), *role = NULL;
+    xmlNode *resource = place->parent;
+
+    if (!xml_has(operation->parent->parent, "name", node)) {
+        if (xml_has(resource, "role", "Stopping") &&
+            !xml_exists(state->status,
+                        "/*/node_history/node[@name='%s']/*[@id='%s']/*[@call='-1' and @task='stop']", node,
+                        xml_attribute(resource, "id")))
+            role = "Started";
+    } else if (xml_has(operation, "task", "start")) {
+        role = "Starting";
+    } else if (xml_has(operation, "task", "promote")) {
+        role = "Promoting";
+    } else if (xml_has(operation, "task", "stop")) {
+        role = "Stopping";
+    }
+    if (role != NULL && xml_has(resource, "nodes_running_on", "1"))
+        xmlSetProp(resource, BAD_CAST "role", BAD_CAST role);
+}
+
+void instances_correct_roles(const struct state *state)
+{
+    xmlNodeSet *pending = xml_select(state->status, "/*/node_history/node/resource_history/*[@call='-1']");
+
+    for (int i = 0; i < pending->nodeNr; i++) {
+        const char *id = xml_attribute(pending->nodeTab[i]->parent, "id");
+
+        for (int k = 0; k < state->places->nodeNr; k++) {
+            if (xml_has(state->places->nodeTab[k]->parent, "id", id))
+                correct_role(state, state->places->nodeTab[k], pending->nodeTab[i]);
+        }
+    }
+    xmlXPathFreeNodeSet(pending);
+}
+
 /* ---- instances ---- */
 
 /* Returns the longest timeout in the operations or name-value pairs that the path selects, or 0. */

@@ -106,6 +106,15 @@ json_t *instances_list(const struct state *state);
 /* Returns a new array for the answer's member "failures". */
 json_t *instances_list_failures(const struct state *state);
 
+/*
+ * Corrects the roles in crm_mon's output by the operations that are in flight on each node:
+ * - A pending operation replaces the record of the last stop. Pacemaker lets it expire with the
+ *   failure-timeout. An older monitor result then counts again, and an instance that is only starting
+ *   is shown as promoted.
+ * - After a live migration, the service is shown as stopping on its new node while the old one cleans up.
+ */
+void instances_correct_roles(const struct state *state);
+
 /* ---- outages.c ---- */
 
 struct name {

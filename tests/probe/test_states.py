@@ -442,6 +442,28 @@ def test_promotion_in_flight_counts_for_the_weight_but_not_for_the_state(probe):
     assert [(one["cause"], one["promoted"]) for one in answer["issues"]] == [("starting", True)]
 
 
+def _in_flight(action, since=2000000000):
+    """Returns the command that replaces the last operation of db on n1 with a pending one."""
+    attributes = f'operation="{action}" operation_key="db_{action}_0" last-rc-change="{since}"'
+    path = "//node_state[@uname='n1']//lrm_rsc_op[@id='db_last_0']"
+    return _PENDING_START.replace("-o status", f'--xpath "{path}"').replace("call-id", f"{attributes} call-id")
+
+
+@_cases(start="start", promote="promote", stop="stop")
+def test_old_monitor_result_does_not_make_a_busy_instance_promoted(probe, case):
+    resources = _with_operations(PROMOTABLE, '<op id="m" name="monitor" interval="9s" role="Promoted"/>')
+    expire = "crm_resource -r db-clone --meta -p failure-timeout -v 30"
+    answer = probe(resources, then=[_set(1, "master-db", 10), SETTLE, expire, _in_flight(case, since=1700000000)])
+    assert [(one.get("action"), one["promoted"]) for one in answer["services"]] == [(case, False)]
+
+
+def test_service_runs_while_its_old_node_cleans_up_after_a_live_migration(probe):
+    then = ["crm_resource -r db --move -N n2", SETTLE, _in_flight("stop")]
+    answer = probe(dummy("db", **{"allow-migrate": "true"}), ids=(1, 2), then=then)
+    assert [(one["node"], one.get("action")) for one in answer["services"]] == [("n2", None)]
+    assert not answer["issues"]
+
+
 @_cases(
     cluster="crm_attribute -n maintenance-mode -v true",
     node="crm_attribute -N n1 -n maintenance -v true",
