@@ -51,12 +51,12 @@ static bool has_request(int fd, uint32_t timeout_ms)
 }
 
 /*
- * Waits for `pause_ms`, or until the daemon sends a request. A request is one byte, which says whether the
+ * Reads the requests that the daemon has sent. A request is one byte, which says whether the
  * node has quorum. Returns false if the daemon has closed the socket.
  */
-static bool pause_for(int fd, uint32_t pause_ms, const struct services_report *report, bool *quorate)
+static bool read_requests(int fd, const struct services_report *report, bool *quorate)
 {
-    for (; has_request(fd, pause_ms); pause_ms = 0) {
+    while (has_request(fd, 0)) {
         char byte = 0;
         bool is_open = read(fd, &byte, 1) > 0;
 
@@ -72,13 +72,16 @@ static bool pause_for(int fd, uint32_t pause_ms, const struct services_report *r
 /*
  * Runs the probe in a loop. One change is usually followed by others, such as demote, stop and promote. The
  * probe is slowest at such times, which would lengthen the pause just when it should be short. So the pause
- * is shortened after a change, and then doubles until it has its usual length.
+ * is shortened after a change, and then doubles until it has its usual length. A request counts as a change,
+ * because the resource manager learns of a new ring only after the device. So does the wait for
+ * its controller, after which the services start.
  */
 static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
 {
     static struct services_report report;
     struct result result = {0};
     uint32_t speedup = 1;
+    bool is_hurried = false;
     char id[16];
 
     snprintf(id, sizeof(id), "%u", node_id);
@@ -90,7 +93,10 @@ static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
         while (waitpid(-1, NULL, WNOHANG) > 0)
             continue;
         result.pause_ms = services_probe_run(SERVICES_PROBE_TIMEOUT_MS, fd, &report);
-        speedup = report.digest != previous ? SPEEDUP_MAX : MAX(speedup / 2, 1);
+        if (report.digest != previous || is_hurried || (quorate && report.is_outdated))
+            speedup = SPEEDUP_MAX;
+        else
+            speedup = MAX(speedup / 2, 1);
         result.pause_ms = MAX(result.pause_ms / speedup, SERVICES_PAUSE_MS_MIN);
         result.weight = (struct wire_weight){report.has_weight, report.weight};
         result.is_promoted = runs_promoted(&report, node_id);
@@ -102,7 +108,8 @@ static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
          */
         if (!has_request(fd, 0))
             services_record(EVENT_LOG_DEVICE, &report, quorate);
-    } while (pause_for(fd, result.pause_ms, &report, &quorate));
+        is_hurried = has_request(fd, result.pause_ms);
+    } while (read_requests(fd, &report, &quorate));
     event_log_close_services();
     _exit(0);
 }
