@@ -306,6 +306,8 @@ struct cluster {
      * written.
      */
     char waiting_for[VERDICT_REASON_SIZE];
+    /* The verdict has winners, and is not in the list of decisions yet. */
+    bool is_grant_unlisted;
     /* A wait of the winners has been logged, so its end is to be logged too. */
     bool waited;
     /* Advice for the administrator after a node has lost quorum during a wait. Otherwise empty. */

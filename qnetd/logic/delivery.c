@@ -222,6 +222,7 @@ static void release(struct arbiter *a, struct cluster *cluster)
 {
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
 
+    emit_grant(a, cluster);
     remember_grant(cluster, a->now_ms);
     if (changed) {
         cluster->granted.since_ms = a->now_ms;
@@ -526,8 +527,7 @@ static void decide(struct arbiter *a, struct cluster *cluster, const struct view
     if (verdict.winner != VERDICT_NOBODY)
         refuse_rivals(cluster, view, &verdict);
     if (strcmp(verdict.reason, cluster->verdict.reason) != 0) /* do not log a line twice */
-        emit_decision(a, cluster, fields_of("node=%u %s", cluster->waits_for, verdict.cause).line, "%s",
-                      verdict.reason);
+        emit_verdict(a, cluster, &verdict);
     stale_follow_winner(a, cluster);
     stale_add_newer(cluster, &verdict);
     if (strcmp(verdict.cause, cluster->verdict.cause) != 0)

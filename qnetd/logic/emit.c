@@ -168,6 +168,32 @@ void emit_decision(struct arbiter *a, const struct cluster *cluster, const char 
     action->cause = actions_put(a->out, cause, strlen(cause) + 1);
 }
 
+void emit_verdict(struct arbiter *a, struct cluster *cluster, const struct verdict *verdict)
+{
+    cluster->is_grant_unlisted = verdict->winner != VERDICT_NOBODY;
+    if (cluster->is_grant_unlisted)
+        emit_cluster_note(a, LOG_NOTICE, cluster, 0, "%s", verdict->reason);
+    else
+        emit_decision(a, cluster, fields_of("node=%u %s", cluster->waits_for, verdict->cause).line, "%s",
+                      verdict->reason);
+}
+
+void emit_grant(struct arbiter *a, struct cluster *cluster)
+{
+    struct arbiter_action *action;
+
+    if (!cluster->is_grant_unlisted)
+        return;
+    cluster->is_grant_unlisted = false;
+    action = add_action(a, ARBITER_ACT_NOTE);
+    action->priority = LOG_DEBUG; /* emit_verdict() has logged the same words */
+    action->kind = ARBITER_NOTE_DECISION;
+    name_cluster(a, action, cluster);
+    action->cause = actions_put(a->out, cluster->verdict.cause, strlen(cluster->verdict.cause) + 1);
+    action->data = actions_put(a->out, cluster->verdict.reason, strlen(cluster->verdict.reason) + 1);
+    action->data.size--; /* as with actions_put_text(), the terminator does not count */
+}
+
 void emit_close(struct arbiter *a, struct session *session, const char *format, ...)
 {
     struct arbiter_action *action;

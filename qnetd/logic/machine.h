@@ -114,6 +114,11 @@ void emit_cluster_note(struct arbiter *a, int priority, const struct cluster *cl
                        const char *format, ...) __attribute__((format(printf, 5, 6)));
 void emit_decision(struct arbiter *a, const struct cluster *cluster, const char *cause, const char *format,
                    ...) __attribute__((format(printf, 4, 5)));
+/*
+ * Logs a new verdict. One with winners is listed as a decision only by emit_grant(), once they get the vote.
+ */
+void emit_verdict(struct arbiter *a, struct cluster *cluster, const struct verdict *verdict);
+void emit_grant(struct arbiter *a, struct cluster *cluster);
 /* Closes the session when the step ends, and logs the formatted reason with it. */
 void emit_close(struct arbiter *a, struct session *session, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -387,6 +387,10 @@ static void carry_out(struct world *world, const struct arbiter_action *action)
         return;
     case ARBITER_ACT_NOTE:
         text_append(&world->log, "%s\n", actions_text(&world->actions, action->data));
+        if (action->kind == ARBITER_NOTE_DECISION &&
+            fields_find(actions_text(&world->actions, action->cause), "winners") != NULL)
+            text_append(&world->log, "listed as a vote for %u\n",
+                        fields_number(actions_text(&world->actions, action->cause), "winners"));
         if (world->whole && action->kind == ARBITER_NOTE_DECISION)
             text_append(&world->decisions, "%s\n", actions_text(&world->actions, action->data));
         return;
