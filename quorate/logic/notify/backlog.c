@@ -116,8 +116,11 @@ static void end_good_round(struct backlog *backlog, bool had_arrived, uint64_t n
     }
     if (backlog->count == 1)
         remove_message(backlog, 0, removed);
-    for (size_t i = 0; i < backlog->count; i++)
+    for (size_t i = 0; i < backlog->count; i++) {
+        if (!had_arrived)
+            backlog->messages[i].attempts = 0;
         due_ms = MAX(due_ms, allowed_ms(&backlog->messages[i]));
+    }
     plan_round(backlog, due_ms);
 }
 

@@ -10,7 +10,8 @@
  * Only the newest message is known to be true, so it must arrive last. Messages are therefore tried in
  * rounds, from the oldest to the newest. A round begins when the newest is due, and skips the older messages
  * that have used up their attempts for now. If an older message is retried after the newest has arrived, the
- * newest is sent again afterwards.
+ * newest is sent again afterwards. When the newest first arrives, the target works again, so all messages
+ * get their early attempts back.
  *
  * Times are milliseconds of the monotonic clock.
  */

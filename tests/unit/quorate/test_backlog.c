@@ -117,7 +117,23 @@ TEST(message_delivered_out_of_order_is_resent_after_the_older_one)
 {
     run_until(400, ATTEMPT_FAILED);
     add('B');
-    assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "B400 A1260 B1260");
+    assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "B400 A400 B400");
+}
+
+TEST(alarm_follows_at_once_even_if_the_newest_message_needed_many_attempts)
+{
+    run_until(100, ATTEMPT_FAILED);
+    add('B');
+    run_until(400, ATTEMPT_FAILED);
+    assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "B460 A460 B460");
+}
+
+TEST(attempts_are_given_back_only_once)
+{
+    run_until(400, ATTEMPT_FAILED);
+    add('B');
+    answer('B', ATTEMPT_ARRIVED);
+    assert_string_equal(run_until(1600, ATTEMPT_REFUSED), "A400 B400 A405 B405 A460 B460 A760 B760");
 }
 
 TEST(refused_message_is_dropped_once_a_newer_one_is_delivered)
