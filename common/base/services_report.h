@@ -24,6 +24,13 @@
  */
 #define SERVICES_LOG_SIZE (512 * 1024)
 #define SERVICES_LOG_ALIVE_S 300
+/* In the service log, this stands for several nodes, or a remote one. */
+#define SERVICES_LOG_SOME_NODES "*"
+/* The limits of rule 5 in common/probe/tracker.h. */
+#define SERVICES_STOPS_MANY 3
+#define SERVICES_GUEST_RESTARTS_MANY 5
+#define SERVICES_STOPS_WINDOW_S 900
+#define SERVICES_STOPS_CALM_S 600
 #define SERVICES_NO_INDEX UINT32_MAX
 #define SERVICES_WAITS_MAX 4
 #define SERVICES_PROBE_LATE "The services probe does not answer in time."
@@ -53,6 +60,8 @@ struct services_node {
     /* The manager recovers nothing until this node has been fenced. */
     bool is_unclean;
     bool fencing_has_failed;
+    /* The manager waits for the node's watchdog. This is only for the history. */
+    bool is_being_fenced;
 };
 
 /* The kinds of issues. "The node" is the issue's node. The functions below depend on this order. */
@@ -76,6 +85,8 @@ enum service_cause {
     CAUSE_FAILS_OFTEN,
     /* The service has failed on the node, and the manager will not try it there again before a cleanup. */
     CAUSE_BANNED,
+    /* The service has often stopped after it had run, most recently on the node (rule 5 in tracker.h). */
+    CAUSE_STOPS_OFTEN,
     /* The manager has been told to leave the service alone. */
     CAUSE_UNMANAGED,
     /* The issue names a fence device, which fails on the node. */
@@ -229,6 +240,8 @@ struct service_summary {
      * 2 in tracker.h).
      */
     bool keeps_failing;
+    /* The interval of the service's monitors when it last had any, or 0. The tracker sets this. */
+    uint32_t monitor_s;
     /*
      * If this service is waiting for a start or promotion, this is the index of the service being started or
      * promoted, which may be this service itself. Otherwise it is SERVICES_NO_INDEX. The tracker also sets
@@ -352,6 +365,11 @@ static inline uint32_t services_node_index(const struct services_report *report,
     while (i < report->node_count && (name == NULL || strcmp(report->nodes[i].name, name) != 0))
         i++;
     return i;
+}
+
+static inline bool services_are_guests(const struct services_report *report)
+{
+    return strcmp(report->manager, "Proxmox VE") == 0;
 }
 
 static inline bool service_does_not_work(const struct service *issue)

@@ -55,6 +55,7 @@ static bool add_node(json_t *json, struct decoder *decoder)
     node->id = (uint32_t)id;
     node->is_unclean = is_unclean;
     node->fencing_has_failed = fencing_has_failed;
+    node->is_being_fenced = json_is_true(json_object_get(json, "being_fenced"));
     COPY(node->name, name);
     COPY(node->unavailable, unavailable);
     report->node_count++;
@@ -145,12 +146,13 @@ static bool read_replication(json_t *json, const struct services_report *report,
 static bool add_issue(json_t *json, struct decoder *decoder)
 {
     /* In the order of enum service_cause. */
-    static const char *const causes[] = {
-        "failed",         "blocked",      "unfenced",       "unplaced",    "starting",
-        "restarting",     "no_manager",   "maybe_intended", "fails_often", "banned",
-        "unmanaged",      "fence_device", "unfenceable",    "replica",     "job_behind",
-        "job_unreadable", "job_unseen",   "scheduler",      "rule",        "storage",
-        "policy",         "maybe_rule",   "maybe_local",    "maybe_score", NULL};
+    static const char *const causes[] = {"failed",         "blocked",     "unfenced",    "unplaced",
+                                         "starting",       "restarting",  "no_manager",  "maybe_intended",
+                                         "fails_often",    "banned",      "stops_often", "unmanaged",
+                                         "fence_device",   "unfenceable", "replica",     "job_behind",
+                                         "job_unreadable", "job_unseen",  "scheduler",   "rule",
+                                         "storage",        "policy",      "maybe_rule",  "maybe_local",
+                                         "maybe_score",    NULL};
     struct services_report *report = decoder->report;
     struct service *issue = &report->issues[report->issue_count];
     const char *name, *cause, *node = NULL, *awaited = NULL;

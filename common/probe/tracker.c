@@ -13,7 +13,12 @@
  *     keeps_failing   see rule 2 in tracker.h
  *     hang_s          the timeout that a monitor has run into since the service was last proven
  *     observed_ms     when the service's state was last known
- *     is_monitored    an instance has been seen with a monitor
+ *     monitor_s       the monitors' interval, once an instance has been seen with one
+ *     ran_on          where the service has run since its last stop was counted
+ *     is_restarting   the guest has stopped on that node, and HA is going to start it
+ *     stops           the time and node of each of the latest stops (rule 5 in tracker.h)
+ *     stopped_on      the node of the last of those
+ *     often_until_ms  until when the service counts as stopping often
  *     instances       for each running instance, since when it is unproven; or true if it is proven
  *     deadlines       when the start and the promotion of each of the service's resources time out
  *     is_forfeited    see rule 4 in tracker.h
@@ -34,6 +39,7 @@
  * start at once, but another service's slow action can delay it.
  */
 #define FIRST_MONITOR_S 60
+#define STOPS_MAX 32
 #define FAILURE_TIMES_MAX (2 * SERVICES_NODES_MAX)
 
 /* What one step has found out about one service. */
@@ -196,7 +202,7 @@ static int64_t time_to_prove_ms(const json_t *entry, const struct service *insta
 {
     int64_t interval_s = instance->monitor_s;
 
-    if (interval_s == 0 && has(entry, "is_monitored"))
+    if (interval_s == 0 && has(entry, "monitor_s"))
         interval_s = FIRST_MONITOR_S;
     return (interval_s + get(entry, "hang_s", 0) + MONITOR_MARGIN_S) * 1000;
 }
@@ -238,7 +244,7 @@ static void follow_instance(struct step *step, struct service *instance)
     json_t *entry = step->notes[instance->summary].entry;
 
     if (instance->monitor_s > 0)
-        set_flag(entry, "is_monitored");
+        set(entry, "monitor_s", step->notes[instance->summary].monitor_s);
     if (!has_issue)
         set_node(step, entry, "last_node", instance->node);
     if (instance->state == INSTANCE_RUNNING)
@@ -255,7 +261,9 @@ static void add_issue(struct services_report *report, uint32_t index, enum servi
         return;
     *issue = (struct service){.node = node, .summary = index, .cause = cause};
     memcpy(issue->name, report->summaries[index].name, sizeof(issue->name));
-    report->summaries[index].issue = report->issue_count++;
+    if (service_does_not_work(issue))
+        report->summaries[index].issue = report->issue_count;
+    report->issue_count++;
 }
 
 /* Adds an issue for a service that the manager reports as running, but that is not yet known to work. */
@@ -266,6 +274,80 @@ static void add_unproven_issue(struct step *step, uint32_t index)
     if (!has(notes->entry, "failed_on") && notes->latest_failure != NULL)
         set_node(step, notes->entry, "failed_on", notes->latest_failure->node);
     add_issue(step->report, index, CAUSE_RESTARTING, get_node(step, notes->entry, "failed_on"));
+}
+
+/* ---- stops that add up: rule 5 in tracker.h ---- */
+
+/* Counts a stop on the node where the service has run. */
+static void count_stop(const struct step *step, json_t *entry)
+{
+    bool is_guest = services_are_guests(step->report);
+    unsigned count = 0, limit = is_guest ? SERVICES_GUEST_RESTARTS_MANY : SERVICES_STOPS_MANY;
+    json_t *stops = child(entry, "stops"), *ran_on = json_object_get(entry, "ran_on"), *node;
+    const char *time;
+    char now[24];
+
+    snprintf(now, sizeof(now), "%" PRId64, step->now_ms);
+    json_object_set(stops, now, ran_on);
+    json_object_set(entry, "stopped_on", ran_on);
+    if (json_object_size(stops) > STOPS_MAX)
+        json_object_del(stops, json_object_iter_key(json_object_iter(stops)));
+    json_object_foreach(stops, time, node)
+    {
+        if (step->now_ms - strtoll(time, NULL, 10) <= SERVICES_STOPS_WINDOW_S * INT64_C(1000))
+            count += !is_guest || json_equal(node, ran_on);
+    }
+    if (count >= limit || step->now_ms < get(entry, "often_until_ms", 0))
+        set(entry, "often_until_ms", step->now_ms + SERVICES_STOPS_CALM_S * INT64_C(1000));
+    json_object_del(entry, "ran_on");
+}
+
+/* Returns the first node in a mask, or node_count if the mask has only remote nodes. */
+static uint32_t first_node(const struct services_report *report, uint64_t nodes)
+{
+    uint32_t node = 0;
+
+    while (node < report->node_count && (nodes & services_node_bit(node)) == 0)
+        node++;
+    return node;
+}
+
+/* Returns whether the service has failed as a whole, or is a guest that has restarted on the same node. */
+static bool has_stopped(const struct step *step, const struct service_summary *service,
+                        const struct notes *notes)
+{
+    uint64_t ran_on = services_node_bit(get_node(step, notes->entry, "ran_on"));
+
+    if (has(notes->entry, "is_restarting"))
+        return (service->nodes[INSTANCE_RUNNING] & ran_on) != 0;
+    if (service->issue != SERVICES_NO_INDEX && service->nodes[INSTANCE_FAILED] != 0)
+        return true;
+    return notes->new_failure != NULL && !notes->has_survivor;
+}
+
+/* Applies the rule. Call it before add_unproven_issue(), because an unproven service has run too. */
+static void follow_stops(struct step *step, uint32_t index)
+{
+    struct services_report *report = step->report;
+    const struct service_summary *service = &report->summaries[index];
+    uint64_t running = service->nodes[INSTANCE_RUNNING] | service->nodes[INSTANCE_UNPROVEN];
+    bool has_issue = service->issue != SERVICES_NO_INDEX;
+    json_t *entry = step->notes[index].entry;
+
+    if (has(entry, "ran_on") && has_stopped(step, service, &step->notes[index]))
+        count_stop(step, entry);
+    if (!has_issue && running != 0) {
+        set_node(step, entry, "ran_on", first_node(report, running));
+        json_object_del(entry, "is_restarting");
+    } else if (!has_issue && service->is_disabled) {
+        json_object_del(entry, "ran_on");
+        return;
+    } else if (has_issue && services_are_guests(report) &&
+               report->nodes[get_node(step, entry, "ran_on")].unavailable[0] == '\0') {
+        set_flag(entry, "is_restarting");
+    }
+    if (step->now_ms < get(entry, "often_until_ms", 0))
+        add_issue(report, index, CAUSE_STOPS_OFTEN, get_node(step, entry, "stopped_on"));
 }
 
 /* ---- waiting ---- */
@@ -328,6 +410,7 @@ static void follow_service(struct step *step, uint32_t index)
     /* Add an issue if no instance runs. A custom probe may list a failed instance without an issue. */
     if (service->issue == SERVICES_NO_INDEX && !service->is_disabled && has_only_inactive_instances(service))
         add_issue(step->report, index, CAUSE_STARTING, step->report->node_count);
+    follow_stops(step, index);
     if (notes->new_failure != NULL && !notes->has_survivor)
         count_failure(step, notes);
     if (service->issue == SERVICES_NO_INDEX)
@@ -346,6 +429,7 @@ static void follow_service(struct step *step, uint32_t index)
         end_series_of_failures(notes->entry);
     }
     service->keeps_failing = has(notes->entry, "keeps_failing");
+    service->monitor_s = (uint32_t)get(notes->entry, "monitor_s", 0);
 }
 
 /*

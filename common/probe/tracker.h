@@ -17,6 +17,10 @@
  * 4. The time that a pending service spends waiting for a start or promotion is noted, so that the
  *    administrator can accept it. That time is *forfeited*, and can no longer be accepted, if the operation
  *    fails or exceeds its timeout.
+ * 5. A service *stops often* if, within SERVICES_STOPS_WINDOW_S, it has failed SERVICES_STOPS_MANY times
+ *    after it had run. Proxmox VE lists no failures, and a guest's reboot looks like a crash. So an HA guest
+ *    must have restarted SERVICES_GUEST_RESTARTS_MANY times on one node. This lasts until the service has not
+ *    stopped for SERVICES_STOPS_CALM_S.
  */
 #ifndef QUORATE_COMMON_PROBE_TRACKER_H
 #define QUORATE_COMMON_PROBE_TRACKER_H

@@ -147,7 +147,7 @@ static const struct check {
      .subject = SUBJECT_SERVICE,
      .follows = {CHECK_NODE_MISSING, CHECK_MAINTENANCE, CHECK_NODE_UNAVAILABLE, CHECK_NO_TAKEOVER}},
     {CHECK_SERVICE_FAILING, "service_failing", check_service_failing, SEVERITY_WARNING,
-     .subject = SUBJECT_SERVICE, .follows = {CHECK_SERVICE_DOWN, CHECK_SERVICE_PENDING}},
+     .subject = SUBJECT_SERVICE, .follows = {CHECK_SERVICE_DOWN}},
     {CHECK_REMOTE_SERVICE, "remote_service", check_remote_service, SEVERITY_WARNING,
      .subject = SUBJECT_SERVICE},
     {CHECK_PACEMAKER_BOOT, "pacemaker_boot", check_pacemaker_boot, SEVERITY_WARNING,

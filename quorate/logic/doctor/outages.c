@@ -446,10 +446,34 @@ bool check_service_stopped(const struct facts *facts, struct finding *f)
     return true;
 }
 
+static void say_stops_often(const struct facts *facts, const struct service *issue, struct finding *f)
+{
+    struct duration_text window = text_duration(SERVICES_STOPS_WINDOW_S);
+    struct words name = words_name(issue->name);
+
+    if (services_are_guests(&facts->services)) {
+        SAY(f->title, "%s has restarted several times", name.text);
+        SAY(f->what, "%s has restarted at least %d times within %s, most recently on %s.", name.text,
+            SERVICES_GUEST_RESTARTS_MANY, window.text, node_of(facts, issue));
+        SAY(f->short_remedy, "Unless it was rebooted on purpose, look at the guest's task log.");
+    } else {
+        SAY(f->title, "%s has failed several times", name.text);
+        SAY(f->what, "%s has failed at least %d times within %s, most recently on %s.", name.text,
+            SERVICES_STOPS_MANY, window.text, node_of(facts, issue));
+        SAY(f->short_remedy, "Run `quorate log` to see when, and look at those times in the service's log.");
+    }
+    remedy_add(f, "%s This warning ends %s after the last time.", f->short_remedy,
+               text_duration(SERVICES_STOPS_CALM_S).text);
+}
+
 bool check_service_failing(const struct facts *facts, struct finding *f)
 {
     const struct service *issue = f->subject.service;
 
+    if (facts->core.quorate && issue->cause == CAUSE_STOPS_OFTEN) {
+        say_stops_often(facts, issue, f);
+        return true;
+    }
     if (!facts->core.quorate || (issue->cause != CAUSE_FAILS_OFTEN && issue->cause != CAUSE_BANNED))
         return false;
     if (issue->cause == CAUSE_BANNED)

@@ -206,3 +206,65 @@ TEST(failed_instance_without_an_issue_becomes_an_outage)
     answer(100, RUNS("{'name': 'db', 'node': 'n1', 'failed': true}"));
     assert_string_equal(state_at(220, RUNS("{'name': 'db', 'node': 'n1', 'failed': true}")), "down");
 }
+
+/* ---- stops that add up ---- */
+
+#define GUEST ", 'manager': 'Proxmox VE'"
+
+static bool stops_often(int at_s, const char *members)
+{
+    answer(at_s, members);
+    for (uint32_t i = 0; i < report.issue_count; i++) {
+        if (report.issues[i].cause == CAUSE_STOPS_OFTEN)
+            return true;
+    }
+    return false;
+}
+
+TEST(failures_add_up_across_nodes_until_ten_calm_minutes)
+{
+    answer(100, RUNS(INSTANCE(n1, 10)));
+    answer(200, RUNS(INSTANCE(n2, 10)) FAILED(n1, 199));
+    assert_false(stops_often(300, RUNS(INSTANCE(n3, 10)) FAILED(n2, 299)));
+    assert_true(stops_often(1000, RUNS(INSTANCE(n4, 10)) FAILED(n3, 999)));
+    assert_true(stops_often(1500, RUNS(INSTANCE(n4, 10)) FAILED(n4, 1499)));
+    assert_true(stops_often(2099, RUNS(INSTANCE(n4, 10))));
+    assert_false(stops_often(2100, RUNS(INSTANCE(n4, 10))));
+}
+
+TEST(failures_that_are_far_apart_do_not_add_up)
+{
+    answer(100, RUNS(INSTANCE(n1, 10)));
+    answer(200, RUNS(INSTANCE(n1, 10)) FAILED(n1, 199));
+    answer(700, RUNS(INSTANCE(n1, 10)) FAILED(n1, 699));
+    assert_false(stops_often(1101, RUNS(INSTANCE(n1, 10)) FAILED(n1, 1100)));
+}
+
+TEST(failures_during_one_recovery_count_once)
+{
+    answer(100, RUNS(INSTANCE(n1, 10)));
+    answer(200, ISSUE("starting") FAILED(n1, 199));
+    answer(210, ISSUE("starting") FAILED(n1, 209));
+    answer(220, ISSUE("starting") FAILED(n2, 219));
+    assert_false(stops_often(230, RUNS(INSTANCE(n4, 10)) FAILED(n3, 229)));
+}
+
+TEST(failures_of_a_replica_do_not_add_up)
+{
+    answer(100, RUNS(PRIMARY(n1)));
+    answer(200, RUNS(PRIMARY(n1)) FAILED(n2, 199));
+    answer(300, RUNS(PRIMARY(n1)) FAILED(n2, 299));
+    assert_false(stops_often(400, RUNS(PRIMARY(n1)) FAILED(n2, 399)));
+}
+
+TEST(guest_that_is_relocated_or_stopped_on_purpose_has_not_restarted)
+{
+    for (int at_s = 100; at_s < 700; at_s += 60) {
+        answer(at_s, RUNS(INSTANCE(n1, 0)) GUEST);
+        answer(at_s + 10, ISSUE("starting") GUEST);
+        answer(at_s + 20, RUNS(INSTANCE(n2, 0)) GUEST);
+        answer(at_s + 30, NODES "'disabled': ['db']" GUEST);
+        answer(at_s + 40, ISSUE("starting") GUEST);
+        assert_false(stops_often(at_s + 50, RUNS(INSTANCE(n2, 0)) GUEST));
+    }
+}
