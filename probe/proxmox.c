@@ -314,6 +314,8 @@ static json_t *list_nodes(const struct state *state)
             q_json_set_text(&object, "unavailable", why.text);
         if (why.reason != NULL)
             q_json_set_text(&object, "reason", why.reason);
+        if (has(json_object_get(state->ha, "node_status"), name, "fence"))
+            q_json_set_bool(&object, "being_fenced", true);
         json_array_append_new(nodes, object);
     }
     return nodes;

@@ -274,6 +274,26 @@ static void step(void *context, struct agent_event *event)
 
 /* ---- events from the core, the link and the heuristics ---- */
 
+/* Writes to the event log what is known about the nodes that votequorum has just reported as missing. */
+static void log_missing(const struct device *device)
+{
+    struct missing_nodes missing = {0};
+    struct agent_status status;
+
+    if (!device->configured || device->core == NULL)
+        return;
+    agent_get_status(device->agent, &status);
+    for (uint32_t i = 0; i < status.quorum_node_count; i++) {
+        const struct wire_node_info *node = &status.quorum_nodes[i];
+        bool had_device;
+
+        if (node->state != WIRE_NODE_STATE_MEMBER &&
+            core_had_device(device->core, node->node_id, &had_device))
+            event_log_add_missing(&missing, node->node_id, had_device);
+    }
+    event_log_missing(&missing, status.cause);
+}
+
 /* Passes a core event to the agent, and only then to the event log, which must not delay a vote. */
 static void on_core_event(void *context, struct agent_event *event)
 {
@@ -290,6 +310,7 @@ static void on_core_event(void *context, struct agent_event *event)
     } else if (event->type == AGENT_EV_CORE_QUORUM) {
         event_log_quorum(event->u.quorum.quorate);
         prober_set_quorum(&device->prober, event->u.quorum.quorate);
+        log_missing(device);
     } else if (event->type == AGENT_EV_CORE_LOST) {
         prober_set_quorum(&device->prober, false);
         device->logged_vote = LOGGED_NOTHING;

@@ -13,7 +13,7 @@
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/replication.h"
-#include "quorate/logic/words/service_history.h"
+#include "quorate/logic/words/service_lines.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"
@@ -29,6 +29,11 @@ static json_t *text(const char *bytes)
     words_unmark(unmarked);
     printable_text(unmarked, strlen(unmarked), plain, sizeof(plain));
     return json_string(plain);
+}
+
+static json_t *time_or_null(int64_t time_s)
+{
+    return time_s != 0 ? q_json_time_s((time_t)time_s) : json_null();
 }
 
 static json_t *links(const struct node_facts *node)
@@ -182,6 +187,43 @@ static bool may_be_unplaced(const struct facts *facts, const char *service)
     return findings_is_silenced_by_name(facts, findings_check_name(CHECK_SERVICE_STOPPED), service);
 }
 
+static enum service_view view_of(const struct facts *facts, const char *service)
+{
+    return may_be_unplaced(facts, service) ? SERVICE_VIEW_UNPLACED_ACCEPTED : SERVICE_VIEW_PLAIN;
+}
+
+static void append_interruption(const struct facts *facts, const struct service_interruption *one,
+                                json_t **array)
+{
+    json_t *object;
+
+    if (one->end_ms != 0 && one->end_ms / 1000 <= facts->now - DAY_S)
+        return;
+    object = json_object();
+    q_json_set(&object, "start", time_or_null(one->start_ms / 1000));
+    q_json_set(&object, "end", time_or_null(one->end_ms / 1000));
+    q_json_set_integer(&object, "unknown_s", one->unknown_ms / 1000);
+    q_json_append(array, object);
+}
+
+/* Lists a service's interruptions that reach into the last 24 hours. */
+static json_t *interruptions(const struct facts *facts, const char *service)
+{
+    const struct service_history *history = facts->service_history;
+    const struct service_timeline *timeline = history != NULL ? service_history_find(history, service) : NULL;
+    enum service_view view = view_of(facts, service);
+    struct service_interruption ongoing;
+    json_t *array = json_array();
+
+    if (timeline == NULL)
+        return array;
+    for (size_t i = 0; i < timeline->views[view].count; i++)
+        append_interruption(facts, &timeline->views[view].interruptions[i], &array);
+    if (service_history_ongoing(history, timeline, view, facts->now, &ongoing))
+        append_interruption(facts, &ongoing, &array);
+    return array;
+}
+
 /* Lists the changes of a service's state that cover the last 24 hours. */
 static json_t *state_changes(const struct facts *facts, const char *service)
 {
@@ -217,6 +259,7 @@ static json_t *service_row(const struct facts *facts, const char *name, enum ser
     q_json_set_text(&row, "state", service_state_names[state]);
     q_json_set(&row, "nodes", node_names);
     q_json_set(&row, "history", state_changes(facts, name));
+    q_json_set(&row, "interruptions", interruptions(facts, name));
     return row;
 }
 
@@ -316,11 +359,6 @@ static json_t *headline(const struct headline *found)
     q_json_set(&object, "countdown_s",
                found->countdown_s > 0 ? json_integer(found->countdown_s) : json_null());
     return object;
-}
-
-static json_t *time_or_null(int64_t time_s)
-{
-    return time_s != 0 ? q_json_time_s((time_t)time_s) : json_null();
 }
 
 static json_t *served_nodes(const struct cluster_facts *cluster)
@@ -435,69 +473,93 @@ json_t *json_from_event(const struct event *event)
     return object;
 }
 
-/* Appends the service events from index *next up to the time `before_ms`, and advances *next. */
-static void append_service_events(const struct facts *facts, size_t *next, int64_t before_ms, json_t **array)
+static json_t *service_event(const struct service_line *line)
 {
-    const struct service_history *history = facts->service_history;
+    const struct service_event *event = &line->event;
+    struct event described;
+    json_t *object;
 
-    for (; history != NULL && *next < history->event_count && history->events[*next].time_ms < before_ms;
-         ++*next) {
-        const struct service_event *event = &history->events[*next];
-        struct event described;
+    service_lines_describe(line, &described);
+    object = json_from_event(&described);
+    if (event->service[0] == '\0')
+        return object;
+    q_json_set(&object, "on", text(event->node));
+    q_json_set(&object, "from", text(event->from));
+    q_json_set(&object, "since", event->since_ms != 0 ? q_json_time(event->since_ms) : json_null());
+    q_json_set_integer(&object, "unknown_s", event->unknown_ms / 1000);
+    return object;
+}
 
-        if ((event->view == SERVICE_VIEW_UNPLACED_ACCEPTED) != may_be_unplaced(facts, event->service))
-            continue;
-        service_history_describe(event, &described);
-        q_json_append(array, json_from_event(&described));
+/* Merges this node's events with the lines about its services. */
+struct merger {
+    const struct facts *facts;
+    struct service_lines lines;
+    /* The index of the first line that is not in the array yet. */
+    size_t next;
+    json_t *array;
+};
+
+static void start_merger(struct merger *merger, const struct facts *facts, int64_t since_ms)
+{
+    *merger = (struct merger){.facts = facts};
+    if (service_lines_list(facts, view_of, since_ms, &merger->lines))
+        merger->array = json_array();
+}
+
+static void merge_lines(struct merger *merger, int64_t before_ms)
+{
+    const struct service_line *list = merger->lines.list;
+
+    for (; merger->next < merger->lines.count && list[merger->next].event.time_ms < before_ms;
+         merger->next++) {
+        if (!list[merger->next].is_shared)
+            q_json_append(&merger->array, service_event(&list[merger->next]));
     }
 }
 
-/* Returns the index of the oldest service event to list: at most EVENTS_MAX of the last day are listed. */
-static size_t first_service_event(const struct facts *facts)
+static void merge_event(struct merger *merger, struct event event)
 {
-    const struct service_history *history = facts->service_history;
-    size_t first = history != NULL ? history->event_count : 0;
-
-    while (first > 0 && history->event_count - first < (size_t)SERVICE_VIEW_COUNT * EVENTS_MAX &&
-           history->events[first - 1].time_ms / 1000 > facts->now - DAY_S)
-        first--;
-    return first;
+    merge_lines(merger, event.time_ms);
+    if (event.kind == EVENT_NODE_RESET || event.kind == EVENT_NODE_REBOOTED)
+        service_history_date_boot(merger->facts->service_history, &event);
+    q_json_append(&merger->array, json_from_event(&event));
 }
 
+static json_t *finish_merger(struct merger *merger)
+{
+    merge_lines(merger, INT64_MAX);
+    free(merger->lines.list);
+    return merger->array;
+}
+
+/* Lists the events of the last day. Of the lines about services, the latest EVENTS_MAX are listed. */
 static json_t *events(const struct facts *facts)
 {
-    json_t *array = json_array();
     const struct event *list[EVENTS_LISTED_MAX];
-    size_t next = first_service_event(facts);
+    struct merger merger;
 
-    for (size_t i = events_list_day(facts, list); i-- > 0;) {
-        append_service_events(facts, &next, list[i]->time_ms, &array);
-        q_json_append(&array, json_from_event(list[i]));
-    }
-    append_service_events(facts, &next, INT64_MAX, &array);
-    return array;
+    start_merger(&merger, facts, (facts->now - DAY_S) * 1000);
+    service_lines_share(&merger.lines);
+    merger.next = merger.lines.count;
+    for (size_t count = 0; merger.next > 0 && count < EVENTS_MAX; merger.next--)
+        count += !merger.lines.list[merger.next - 1].is_shared;
+    for (size_t i = events_list_day(facts, list); i-- > 0;)
+        merge_event(&merger, *list[i]);
+    return finish_merger(&merger);
 }
 
-json_t *json_from_history(const struct facts *facts)
+json_t *json_from_history(const struct facts *facts, bool shares_lines)
 {
-    const struct history *history = facts->history;
-    json_t *array = json_array();
-    size_t next = 0;
+    struct merger merger;
 
-    for (uint64_t i = 0; i < history->count; i++) {
-        struct event event;
-
-        if (events_get(history, i) != NULL)
-            event = *events_get(history, i);
-        else if (history->evicted != NULL && !history->evicted->failed)
-            memcpy(&event, q_buf_bytes(history->evicted) + i * sizeof(event), sizeof(event));
-        else
-            continue;
-        append_service_events(facts, &next, event.time_ms, &array);
-        q_json_append(&array, json_from_event(&event));
+    start_merger(&merger, facts, 0);
+    if (shares_lines)
+        service_lines_share(&merger.lines);
+    for (uint64_t i = 0; i < facts->history->count; i++) {
+        if (events_recall(facts->history, i) != NULL)
+            merge_event(&merger, *events_recall(facts->history, i));
     }
-    append_service_events(facts, &next, INT64_MAX, &array);
-    return array;
+    return finish_merger(&merger);
 }
 
 static json_t *events_since(const struct facts *facts)

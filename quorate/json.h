@@ -23,7 +23,10 @@ void json_put(const struct facts *facts, const struct findings *findings, bool c
 /* Appends the answer of quorate can-stop. `node` may be NULL. */
 void json_put_stop_advice(const struct node_facts *node, const struct stop_advice *advice, struct q_buf *out);
 
-/* Returns a new array of all events of this node and its services, the oldest first; NULL without memory. */
-json_t *json_from_history(const struct facts *facts);
+/*
+ * Returns a new array of all events of this node and its services, the oldest first; NULL without memory.
+ * With `shares_lines`, one event may be about several services.
+ */
+json_t *json_from_history(const struct facts *facts, bool shares_lines);
 
 #endif

@@ -44,9 +44,12 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/status/headline.c \
 	quorate/logic/status/metrics.c \
 	quorate/logic/status/screen.c \
+	quorate/logic/words/departures.c \
 	quorate/logic/words/events.c \
 	quorate/logic/words/served.c \
+	quorate/logic/words/service_course.c \
 	quorate/logic/words/service_history.c \
+	quorate/logic/words/service_lines.c \
 	quorate/logic/words/services.c \
 	quorate/logic/words/stale.c \
 	quorate/logic/words/vote.c \

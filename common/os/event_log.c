@@ -212,6 +212,25 @@ void event_log_quorum(bool quorate)
         append(start_line(quorate ? "quorum 1" : "quorum 0"));
 }
 
+void event_log_add_missing(struct missing_nodes *nodes, uint32_t id, bool had_device)
+{
+    if (had_device)
+        fields_add_id(nodes->lost, "lost", id);
+    else
+        fields_add_id(nodes->shut_down, "shut_down", id);
+}
+
+void event_log_missing(const struct missing_nodes *nodes, const char *cause)
+{
+    struct q_buf line;
+
+    if (nodes->shut_down[0] == '\0' && nodes->lost[0] == '\0')
+        return;
+    line = start_line("missing");
+    text_append(&line, " %s %s %.*s", nodes->shut_down, nodes->lost, (int)strcspn(cause, "\n"), cause);
+    append(line);
+}
+
 void event_log_stopped(void)
 {
     if (logs_notifications())

@@ -15,6 +15,8 @@
  *   TIME begin             a writer has started, and there was none before: changes may have been missed
  *   TIME members ID...     the members of a new ring
  *   TIME quorum 0|1
+ *   TIME missing FIELDS    why nodes are missing: their IDs under "shut_down" if their device was stopped,
+ *                          or else under "lost"; and the device's cause, which may name the sides of a split
  *   TIME vote 0|1 [WHY]    WHY is the device's cause (common/base/cause.h)
  *   TIME closed            the arbiter has closed the connection cleanly, as it does when it is stopped
  *   TIME stopped           corosync has ended
@@ -37,6 +39,7 @@
 #include <stdint.h>
 
 #include "common/base/buf.h"
+#include "common/base/fields.h"
 
 #define EVENT_LOG_DIRECTORY Q_RUNDIR "/quorate"
 #define EVENT_LOG EVENT_LOG_DIRECTORY "/events"
@@ -66,9 +69,18 @@ bool event_log_open(enum event_log_role role);
 /* Stops being a writer, and waits up to a second for the disk. Call it before a clean exit. */
 void event_log_close(void);
 
+/* The lists of a "missing" line. They start out zeroed. */
+struct missing_nodes {
+    char shut_down[FIELDS_SIZE], lost[FIELDS_SIZE];
+};
+
+/* Adds a node to the lists. `had_device` says whether its device was still registered when it left. */
+void event_log_add_missing(struct missing_nodes *nodes, uint32_t id, bool had_device);
+
 /* Each of these writes one of the lines that are listed at the top of this file. */
 void event_log_members(const uint32_t *ids, uint32_t count);
 void event_log_quorum(bool quorate);
+void event_log_missing(const struct missing_nodes *nodes, const char *cause); /* only if there are any */
 void event_log_stopped(void);
 void event_log_exited(void);
 void event_log_arbiter_closed(void);

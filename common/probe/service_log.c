@@ -34,7 +34,8 @@ void service_log_reset(struct service_log *log)
 {
     json_decref(log->states);
     json_decref(log->failures);
-    log->states = log->failures = NULL;
+    json_decref(log->unclean);
+    log->states = log->failures = log->unclean = NULL;
 }
 
 static void log_state(struct update *update, const char *state, const char *service, const char *node)
@@ -52,19 +53,29 @@ static void log_service(struct update *update, const struct service_summary *ser
 {
     const struct services_report *report = update->report;
     enum service_state state = service_state(report, service, update->context);
-    const char *node = "";
+    char node[SERVICES_TEXT_SIZE + 16] = "";
     uint64_t running = 0;
 
     if (state == SERVICE_RUNNING)
         running = service->nodes[INSTANCE_RUNNING];
     else if (state == SERVICE_UNPROVEN)
         running = service->nodes[INSTANCE_UNPROVEN];
+    /*
+     * While a part of a bundle is still starting, the other parts are unproven, but the service does not run.
+     */
+    if (state == SERVICE_UNPROVEN && service_issue(report, service)->pending_s > 0)
+        running = 0;
+    if (running != 0)
+        snprintf(node, sizeof(node), SERVICES_LOG_SOME_NODES);
     for (uint32_t i = 0; i < report->node_count; i++) {
         if (running == services_node_bit(i))
-            node = report->nodes[i].name;
+            snprintf(node, sizeof(node), "%s\t%" PRIu32, report->nodes[i].name, report->nodes[i].id);
     }
     if (state == SERVICE_DOWN && service_has_no_place(report, service))
         log_state(update, "unplaced", service->name, node);
+    else if (state == SERVICE_PENDING && !update->context.is_proxmox &&
+             service_has_no_place(report, service) && service->awaited == SERVICES_NO_INDEX)
+        log_state(update, "unlisted", service->name, node);
     else
         log_state(update, service_state_names[state], service->name, node);
 }
@@ -81,8 +92,26 @@ static void log_failure(struct update *update, const struct service_failure *fai
     if (failure->time == logged || (is_down && llabs(failure->time - logged) < FAILURE_PAUSE_S))
         return;
     json_object_set_new(update->log->failures, fields, json_integer(failure->time));
-    text_append(update->lines, "%" PRId64 " failed\t%s\t%" PRId64 "\n", update->wall_ms, fields,
-                failure->time);
+    text_append(update->lines, "%" PRId64 " failed\t%s\t%" PRId64 "\t%" PRIu32 "\n", update->wall_ms, fields,
+                failure->time, service->monitor_s);
+}
+
+static void log_fencing(struct update *update, const struct services_node *node)
+{
+    json_t *unclean = update->log->unclean;
+    const json_t *logged = json_object_get(unclean, node->name);
+
+    if (node->fencing_has_failed && !json_is_true(logged)) {
+        text_append(update->lines, "%" PRId64 " unfenced\t%s\n", update->wall_ms, node->name);
+        json_object_set_new(unclean, node->name, json_true());
+    } else if (node->is_unclean || node->is_being_fenced || node->fencing_has_failed) {
+        json_object_set_new(unclean, node->name, json_boolean(json_is_true(logged)));
+    } else if (logged != NULL) {
+        /* The wait also ends if the node returns by itself, or fencing is disabled. */
+        if (node->unavailable[0] != '\0' && !update->report->without_fencing)
+            text_append(update->lines, "%" PRId64 " fenced\t%s\n", update->wall_ms, node->name);
+        json_object_del(unclean, node->name);
+    }
 }
 
 static void log_changes(struct update *update)
@@ -94,6 +123,8 @@ static void log_changes(struct update *update)
     update->next_states = json_object();
     if (report->problem[0] == '\0' && report->manager[0] != '\0')
         log_state(update, service_state_names[SERVICE_RUNNING], report->manager, "");
+    for (uint32_t i = 0; i < report->node_count; i++)
+        log_fencing(update, &report->nodes[i]);
     for (uint32_t i = 0; i < report->failure_count; i++)
         log_failure(update, &report->failures[i]);
     for (uint32_t i = 0; i < report->summary_count; i++)
@@ -128,18 +159,19 @@ void service_log_step(struct service_log *log, const struct services_report *rep
         if (log->states != NULL)
             text_append(lines, "%" PRId64 " end\n", wall_ms);
         service_log_reset(log);
-        return;
+    } else {
+        if (log->states == NULL) {
+            text_append(lines, "%" PRId64 " begin\n", wall_ms);
+            service_log_reset(log);
+            log->failures = json_object();
+            log->unclean = json_object();
+        }
+        update.context.quorate_s = (int64_t)(now_ms - log->quorate_since_ms) / 1000;
+        update.context.is_proxmox = services_are_guests(report);
+        log_changes(&update);
     }
-    if (log->states == NULL) {
-        text_append(lines, "%" PRId64 " begin\n", wall_ms);
-        service_log_reset(log);
-        log->failures = json_object();
-    }
-    update.context.quorate_s = (int64_t)(now_ms - log->quorate_since_ms) / 1000;
-    update.context.is_proxmox = strcmp(report->manager, "Proxmox VE") == 0;
-    log_changes(&update);
     if (lines->size == start && now_ms - log->written_ms >= SERVICES_LOG_ALIVE_S * UINT64_C(1000))
-        text_append(lines, "%" PRId64 " alive\n", wall_ms);
+        text_append(lines, "%" PRId64 " %s\n", wall_ms, log->states != NULL ? "alive" : "idle");
     if (lines->size > start)
         log->written_ms = now_ms;
     log->size = update.repeats_all ? 0 : log->size + lines->size - start;

@@ -6,10 +6,16 @@
  *
  *   TIME begin                  the states are known from now on; since the previous line they were not
  *   TIME end                    this node has lost quorum or its probe, or the writer was stopped
- *   TIME alive                  nothing has changed; after a crash, this dates the end of the record
- *   TIME STATE SERVICE NODE     STATE is one of service_state_names; NODE is "" unless there is exactly one
+ *   TIME alive                  nothing has changed; after a crash, this says when the host last ran
+ *   TIME idle                   the same, while the states are not known
+ *   TIME STATE SERVICE NODE ID  STATE is one of service_state_names. NODE is where the service runs, or
+ *                               SERVICES_LOG_SOME_NODES, or "". ID is corosync's for that node, if known
  *   TIME unplaced SERVICE NODE  the service is down, and service_has_no_place()
- *   TIME failed SERVICE NODE WHEN   the manager has noticed a failure at WHEN, in seconds since 1970
+ *   TIME unlisted SERVICE NODE  likewise, but it is pending. Pacemaker may merely be probing it again
+ *   TIME failed SERVICE NODE WHEN INTERVAL   the manager noticed a failure at WHEN, in seconds since 1970.
+ *                               INTERVAL is that of the service's monitor, in seconds
+ *   TIME fenced NODE            the manager was waiting for the node to be fenced, and now takes it to be off
+ *   TIME unfenced NODE          fencing has failed
  *
  * The manager itself is logged as a service too, because it is an outage if it runs on no node. Lines may
  * repeat what earlier ones have said. Silenced services are logged too.
@@ -28,6 +34,8 @@ struct service_log {
     json_t *states;
     /* The time of the latest logged failure, for each service and node. */
     json_t *failures;
+    /* For each node that has to be fenced, whether a failure of that has been logged. */
+    json_t *unclean;
     uint64_t quorate_since_ms, updated_ms, written_ms;
     /* The bytes that were written since all states were last repeated. */
     size_t size;

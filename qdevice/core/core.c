@@ -751,6 +751,16 @@ bool core_device_votes(const struct core *core, uint32_t node_id)
            (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0;
 }
 
+bool core_had_device(const struct core *core, uint32_t node_id, bool *had_device)
+{
+    struct votequorum_info info;
+
+    if (!core->attached || votequorum_getinfo(core->votequorum, node_id, &info) != CS_OK)
+        return false;
+    *had_device = (info.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0;
+    return true;
+}
+
 bool core_is_attached(const struct core *core)
 {
     return core->attached;

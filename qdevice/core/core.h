@@ -67,6 +67,8 @@ bool core_node_votes(const struct core *core, uint32_t node_id, uint32_t *votes)
 
 /* Returns whether votequorum shows that node's device casting a vote. Blocks while the core hangs. */
 bool core_device_votes(const struct core *core, uint32_t node_id);
+/* Gets whether that node's device is registered, or was when the node left. Returns false on failure. */
+bool core_had_device(const struct core *core, uint32_t node_id, bool *had_device);
 bool core_is_attached(const struct core *core);
 
 #endif

@@ -67,3 +67,10 @@ const struct decision *decisions_after(const struct decisions *decisions, uint64
     }
     return NULL;
 }
+
+int64_t decisions_since_ms(const struct decisions *decisions, int64_t started_ms)
+{
+    const struct decision *oldest = decisions_after(decisions, 0);
+
+    return oldest != NULL && oldest->seq > 1 ? oldest->wall_ms : started_ms;
+}

@@ -52,4 +52,7 @@ void decisions_add_presence(struct decisions *decisions, int64_t wall_ms, struct
 /* Returns the oldest decision that is kept and has a number above `seq`; NULL: none. */
 const struct decision *decisions_after(const struct decisions *decisions, uint64_t seq);
 
+/* Returns since when no entry has been dropped, in milliseconds since 1970. At first that is `started_ms`. */
+int64_t decisions_since_ms(const struct decisions *decisions, int64_t started_ms);
+
 #endif

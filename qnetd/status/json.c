@@ -617,6 +617,7 @@ void status_decisions_json(const struct status_source *source, struct wire_bytes
         }
     }
     q_json_set_integer(&root, "newest", source->decisions->newest_seq);
+    q_json_set(&root, "since", q_json_time(decisions_since_ms(source->decisions, source->started_wall_ms)));
     q_json_set(&root, "decisions", array);
     q_json_write(root, JSON_COMPACT, out);
 }

@@ -1,15 +1,38 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* quorate log: the history of this node and its services, and the decisions of the arbiter on this host. */
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "certs/enrol/daemon.h"
-#include "common/os/clock.h"
 #include "quorate/commands/commands.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/service_history.h"
+
+/* The time of the latest line that has been printed. It is zeroed at the start of a log. */
+static struct local_time printed;
+
+/* Begins a line with the time of an event or decision. The date comes first, if it is a new one. */
+static void print_time(const json_t *entry)
+{
+    struct local_time time = words_time(q_json_read_time_s(entry, "time"));
+
+    if (strcmp(time.date, printed.date) != 0)
+        printf("%s%s\n", printed.date[0] != '\0' ? "\n" : "", time.date);
+    printed = time;
+    printf("  %s  ", time.second);
+}
+
+/* Prints a remark that ends with "since" and a time. */
+static void print_since(const char *words, int64_t time_s)
+{
+    struct local_time time = words_time(time_s);
+
+    fflush(stdout);
+    fprintf(stderr, "%s since %s %s.\n", words, time.date, time.second);
+}
 
 /* ---- a node ---- */
 
@@ -17,31 +40,31 @@ static void print_event(json_t *event, bool json)
 {
     const char *cause = q_json_string(event, "cause");
 
-    if (json)
+    if (json) {
         (void)q_json_print(json_incref(event), JSON_COMPACT);
-    else
-        printf("%s  %s%s%s\n", q_json_string(event, "time"), q_json_string(event, "text"),
-               cause[0] != '\0' ? " " : "", cause);
+        return;
+    }
+    print_time(event);
+    printf("%s%s%s\n", q_json_string(event, "text"), cause[0] != '\0' ? " " : "", cause);
 }
 
 /* Reports gaps in the history on standard error, so that nobody mistakes a gap for a time without events. */
 static void print_gaps(const struct facts *facts)
 {
     const struct service_history *services = facts->service_history;
-    char time[CLOCK_TEXT_SIZE];
 
     fflush(stdout);
-    clock_text_s((time_t)(facts->history->since_ms / 1000), time);
     if (facts->history->is_recorded)
-        fprintf(stderr, "Quorum has been recorded without a gap since %s.\n", time);
+        print_since("Quorum has been recorded without a gap", facts->history->since_ms / 1000);
     else
         fputs("Nothing records quorum on this node now. To record it, run systemctl enable --now quorate.\n",
               stderr);
+    if (services->event_count > 0)
+        fputs("The services are polled, so their times can be several seconds late.\n", stderr);
     if (service_history_is_current(services, facts->now))
         return;
-    clock_text_s((time_t)(services->last_ms / 1000), time);
     if (services->last_ms != 0)
-        fprintf(stderr, "The state of the services has been unknown since %s.\n", time);
+        print_since("The state of the services has been unknown", services->last_ms / 1000);
     else if (facts->services.summary_count > 0)
         fputs("The services have not been recorded. That needs quorum, and either Quorate's corosync-qdevice "
               "or a "
@@ -55,7 +78,7 @@ static enum q_err print_history(const struct facts *facts, bool json, struct q_f
 
     if (geteuid() != 0)
         return q_fail(why, Q_ERR_IO, "Only root can read this node's history.");
-    events = json_from_history(facts);
+    events = json_from_history(facts, !json);
     if (events == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "There is not enough memory for this node's history.");
     for (size_t i = 0; i < json_array_size(events); i++)
@@ -81,7 +104,8 @@ static void print_decision(const struct arbiter_facts *arbiter, json_t *decision
         json_object_set_new(decision, "text", json_string(text));
         (void)q_json_print(json_incref(decision), JSON_COMPACT);
     } else {
-        printf("%s  %s: %s\n", q_json_string(decision, "time"), words_name(name).text, text);
+        print_time(decision);
+        printf("%s: %s\n", words_name(name).text, text);
     }
 }
 
@@ -100,9 +124,14 @@ static enum q_err print_decisions(const struct arbiter_facts *arbiter, const str
         err = q_fail(why, Q_ERR_NOT_FOUND,
                      "The arbiter knows no cluster \"%s\". Run quorate to see its clusters.", cluster);
     else if (json_array_size(decisions) == 0)
-        fputs("There are no recent decisions. Older ones are in the arbiter's own log.\n", stderr);
+        fputs("There are no recent decisions.\n", stderr);
+    printed = (struct local_time){0};
     for (size_t i = 0; i < json_array_size(decisions); i++)
         print_decision(arbiter, json_array_get(decisions, i), call->json);
+    if (err == Q_OK && q_json_read_time_s(answer, "since") != 0) {
+        print_since("The arbiter has kept this record", q_json_read_time_s(answer, "since"));
+        fputs("Older decisions are in its own log.\n", stderr);
+    }
     json_decref(answer);
     return err;
 }

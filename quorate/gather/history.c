@@ -18,7 +18,7 @@
 #include "quorate/logic/words/service_history.h"
 
 static struct history events;
-static struct service_history service_events;
+static struct service_history service_events = {.nodes = &events};
 
 /* ---- reading ---- */
 

@@ -54,14 +54,29 @@ static void on_members(votequorum_handle_t votequorum, uint64_t context, votequo
     event_log_members(ids, count);
 }
 
+/* Logs why nodes are missing. Without a device, nothing tells a shutdown from a crash. */
+static void log_missing(votequorum_handle_t votequorum, uint32_t count, const votequorum_node_t nodes[])
+{
+    struct missing_nodes missing = {0};
+
+    for (uint32_t i = 0; i < count && logged_vote >= 0; i++) {
+        struct votequorum_info info;
+
+        if (nodes[i].nodeid != 0 && nodes[i].state != VOTEQUORUM_NODESTATE_MEMBER &&
+            votequorum_getinfo(votequorum, nodes[i].nodeid, &info) == CS_OK && info.qdevice_votes > 0)
+            event_log_add_missing(&missing, nodes[i].nodeid,
+                                  (info.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0);
+    }
+    event_log_missing(&missing, "");
+}
+
 static void on_quorum(votequorum_handle_t votequorum, uint64_t context, uint32_t quorate, uint32_t count,
                       votequorum_node_t nodes[])
 {
     (void)context;
-    (void)count;
-    (void)nodes;
     look_at_vote(votequorum);
     event_log_quorum(quorate != 0);
+    log_missing(votequorum, count, nodes);
 }
 
 /* Tells the waiting parent that recording has begun, by closing the pipe. */

@@ -476,12 +476,15 @@ static void on_probe(char *rest)
     share_weights();
 }
 
+static struct service_history services = {.has_writer = true, .nodes = &history};
+/* The service log of the boot before a "reset". */
+static char saved_services[GIVEN_TEXT_SIZE];
+
 /*
  * Writes the probe's present answer to the service log, and reads the new lines into facts.service_history.
  */
 static void record_services(void)
 {
-    static struct service_history services = {.has_writer = true};
     static struct service_log log;
     struct q_buf lines = {0};
 
@@ -537,12 +540,22 @@ static void on_event(char *rest)
     events_read_line(&history, line);
 }
 
+static void on_saved(char *rest)
+{
+    long long time_s = number(word(&rest));
+
+    for (char *blank; (blank = strchr(rest, ' ')) != NULL;)
+        *blank = '\t';
+    SAY(saved_services, "1 %lld000 %s\n", time_s, rest);
+}
+
 static void on_reset(char *rest)
 {
     static const char saved[] = "1 1 quorum 1\n";
 
     events_name_nodes(&history, &facts.core);
     events_read_saved(&history, saved, strlen(saved), number(rest) * 1000, number(rest) * 1000);
+    service_history_read_saved(&services, saved_services, strlen(saved_services), number(rest) * 1000);
 }
 
 /* ---- an arbiter ---- */
@@ -649,7 +662,8 @@ static void read_line(char *rest)
                  {"clusters", on_clusters},   {"revoked", on_revoked},
                  {"condition", on_condition}, {"silence", on_silence},
                  {"lasts", on_lasts},         {"then", on_then},
-                 {"zone", on_zone},           {"unwatched", on_unwatched}};
+                 {"zone", on_zone},           {"unwatched", on_unwatched},
+                 {"saved", on_saved}};
     const char *name = word(&rest);
     size_t i = 0;
 

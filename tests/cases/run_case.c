@@ -176,7 +176,7 @@ static void run_log(char **words)
 
 static void run_history(char **words)
 {
-    json_t *events = json_from_history(&facts);
+    json_t *events = json_from_history(&facts, true);
 
     (void)words;
     for (size_t i = 0; i < json_array_size(events); i++) {

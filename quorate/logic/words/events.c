@@ -31,6 +31,10 @@
 #define SAME_CHANGE_MS 1000
 /* The longest that an ordinary lease lasts. An extended lease may last longer. */
 #define LONGEST_LEASE_MS 15000
+/* The line that explains a departure follows once the ring has synchronised, which waits for the arbiter. */
+#define EXPLANATION_MS 60000
+/* A node that reaches the arbiter later than this after leaving may have been rebooted meanwhile. */
+#define SPLIT_MS 15000
 
 const char *const event_names[EVENT_KIND_COUNT] = {
     [EVENT_QUORUM_LOST] = "quorum_lost",
@@ -49,6 +53,12 @@ const char *const event_names[EVENT_KIND_COUNT] = {
     [EVENT_SERVICE_DOWN] = "service_down",
     [EVENT_SERVICE_UP] = "service_up",
     [EVENT_SERVICE_DISABLED] = "service_disabled",
+    [EVENT_SERVICE_STOPPED] = "service_stopped",
+    [EVENT_SERVICE_RESTARTED] = "service_restarted",
+    [EVENT_SERVICE_STARTED] = "service_started",
+    [EVENT_SERVICE_MOVED] = "service_moved",
+    [EVENT_NODE_FENCED] = "node_fenced",
+    [EVENT_FENCING_FAILED] = "fencing_failed",
     [EVENT_SERVICES_UNKNOWN] = "services_unknown",
     [EVENT_ARBITER_STARTED] = "arbiter_started",
     [EVENT_ARBITER_STOPPED] = "arbiter_stopped",
@@ -70,6 +80,15 @@ const struct event *events_get(const struct history *history, uint64_t number)
     return number < history->count && history->count - number <= EVENTS_MAX
                ? &history->ring[number % EVENTS_MAX]
                : NULL;
+}
+
+const struct event *events_recall(const struct history *history, uint64_t number)
+{
+    const struct q_buf *evicted = history->evicted;
+
+    if (evicted != NULL && !evicted->failed && number < evicted->size / sizeof(struct event))
+        return (const struct event *)(const void *)q_buf_bytes(evicted) + number;
+    return events_get(history, number);
 }
 
 uint64_t events_first_of_day(const struct history *history, int64_t now_s)
@@ -201,6 +220,54 @@ static void explain_quorum(struct history *history, struct event *loss)
                                                       : "This node did not have the arbiter's vote.");
 }
 
+/*
+ * Returns whether the arbiter had the node on the other side at about the time when it left. The device may
+ * have logged that before the recorder logged the new ring.
+ */
+static bool was_split_off(const struct history *history, const struct event *left)
+{
+    const char *sides = history->sides;
+
+    if (left->time_ms - history->sides_ms > SAME_CHANGE_MS || history->sides_ms - left->time_ms > SPLIT_MS)
+        return false;
+    if (fields_has_id(sides, "winners", history->members[0]))
+        return fields_has_id(sides, "losers", left->node_id);
+    return fields_has_id(sides, "winners", left->node_id);
+}
+
+static void explain_departure(const struct history *history, struct event *event, const char *fields)
+{
+    const char *cause = NULL;
+
+    if (event->cause[0] == '\0' && fields_has_id(fields, "shut_down", event->node_id)) {
+        cause = "It was shut down.";
+        event->is_planned = true;
+    } else if (was_split_off(history, event)) {
+        cause = "The network between the nodes had failed: the arbiter could still reach both sides.";
+    } else if (event->cause[0] == '\0' && fields_has_id(fields, "lost", event->node_id)) {
+        cause = "It crashed or lost power, or the network failed.";
+    }
+    if (cause != NULL)
+        snprintf(event->cause, sizeof(event->cause), "%s", cause);
+}
+
+/* Gives a cause to the events of the nodes that have just left, from a "missing" or "vote" line. */
+static void explain_departures(struct history *history, int64_t time_ms, const char *fields)
+{
+    if (fields_find(fields, "losers") != NULL) {
+        snprintf(history->sides, sizeof(history->sides), "%s", fields);
+        history->sides_ms = time_ms;
+    }
+    for (uint64_t i = history->count - 1; history->member_count > 0 && events_get(history, i) != NULL; i--) {
+        struct event *event = &history->ring[i % EVENTS_MAX];
+
+        if (time_ms - event->time_ms > EXPLANATION_MS)
+            return;
+        if (event->kind == EVENT_NODE_LEFT && !event->is_planned)
+            explain_departure(history, event, fields);
+    }
+}
+
 /* ---- lines of the event log ---- */
 
 /* Writes the time since `loss`, such as " after 98 ms". Writes "" if `loss` is NULL. */
@@ -224,9 +291,9 @@ static void add_member_event(struct history *history, int64_t time_ms, uint32_t 
 
     snprintf(number, sizeof(number), "node %" PRIu32, id);
     if (joined)
-        add(history, time_ms, EVENT_NODE_JOINED, name, "%s joined the cluster.", name);
+        add(history, time_ms, EVENT_NODE_JOINED, name, "%s joined the cluster.", name)->node_id = id;
     else
-        add(history, time_ms, EVENT_NODE_LEFT, name, "%s left the cluster.", name);
+        add(history, time_ms, EVENT_NODE_LEFT, name, "%s left the cluster.", name)->node_id = id;
 }
 
 static void read_members(struct history *history, int64_t time_ms, const char *text)
@@ -420,6 +487,7 @@ void events_read_line(struct history *history, const char *line)
         return;
     if (history->since_ms == 0)
         history->since_ms = time_ms;
+    history->line_ms = time_ms;
     history->has_ended = strcmp(text, "end") == 0;
     if (strcmp(text, "begin") == 0) {
         history->since_ms = time_ms;
@@ -435,7 +503,10 @@ void events_read_line(struct history *history, const char *line)
         read_exited(history);
     } else if ((rest = after_words(text, "members")) != NULL) {
         read_members(history, time_ms, rest);
+    } else if ((rest = after_words(text, "missing")) != NULL) {
+        explain_departures(history, time_ms, rest);
     } else if ((rest = after_words(text, "vote 0")) != NULL) {
+        explain_departures(history, time_ms, rest);
         read_vote_lost(history, time_ms, rest);
     } else if ((rest = after_words(text, "vote 1")) != NULL) {
         read_vote_granted(history, time_ms, rest);
@@ -468,15 +539,18 @@ static void explain_reset(struct history *history, char cause[EVENTS_CAUSE_SIZE]
 static void note_boot(struct history *history, int64_t time_ms)
 {
     const char *name = own_name(history);
+    struct event *boot;
 
     if (history->has_ended) {
         excuse_shutdown(history);
-        add(history, time_ms, EVENT_NODE_REBOOTED, name, "%s was rebooted.", name);
+        boot = add(history, time_ms, EVENT_NODE_REBOOTED, name, "%s was rebooted.", name);
     } else {
-        explain_reset(history, add(history, time_ms, EVENT_NODE_RESET, name,
-                                   "%s started after it was fenced, crashed or lost power.", name)
-                                   ->cause);
+        boot = add(history, time_ms, EVENT_NODE_RESET, name,
+                   "%s started after it was fenced, crashed or lost power.", name);
+        explain_reset(history, boot->cause);
     }
+    boot->node_id = history->core.own_id;
+    boot->alive_ms = history->line_ms;
     history->quorum = history->vote = (struct possession){0};
     history->member_count = 0;
     history->device_was_stopped = history->vote_is_forced = false;

@@ -41,6 +41,12 @@ enum event_kind {
     EVENT_SERVICE_DOWN,
     EVENT_SERVICE_UP,
     EVENT_SERVICE_DISABLED,
+    EVENT_SERVICE_STOPPED,
+    EVENT_SERVICE_RESTARTED,
+    EVENT_SERVICE_STARTED,
+    EVENT_SERVICE_MOVED,
+    EVENT_NODE_FENCED,
+    EVENT_FENCING_FAILED,
     EVENT_SERVICES_UNKNOWN,
     EVENT_ARBITER_STARTED,
     EVENT_ARBITER_STOPPED,
@@ -65,6 +71,10 @@ struct event {
     enum event_kind kind;
     /* The node, cluster or service that the event is about. */
     char node[FACTS_TEXT_SIZE];
+    /* The ID of a node that has joined, left or booted. */
+    uint32_t node_id;
+    /* For a boot: the time of the previous boot's last line in the event log. */
+    int64_t alive_ms;
     char text[384]; /* what happened, as a sentence */
     /* The cause in whole sentences, or "" if none is known. */
     char cause[EVENTS_CAUSE_SIZE];
@@ -101,6 +111,10 @@ struct history {
     struct q_buf *evicted;
 
     /* The remaining fields are private to events.c. */
+    /* The latest line that named the sides of a split, and its time. */
+    char sides[FIELDS_SIZE];
+    int64_t sides_ms;
+    int64_t line_ms; /* the time of the latest line */
     struct event ring[EVENTS_MAX];
     struct core_facts core; /* the latest facts from corosync */
     struct possession quorum, vote;
@@ -189,6 +203,9 @@ size_t events_list_day(const struct facts *facts, const struct event *list[EVENT
 
 /* Returns the event with this number, or NULL if it has not happened yet or has been evicted. */
 const struct event *events_get(const struct history *history, uint64_t number);
+
+/* Like events_get(), but also finds the events in history->evicted. */
+const struct event *events_recall(const struct history *history, uint64_t number);
 
 /* Returns the number of the first event of the last 24 hours; history->count if there is none. */
 uint64_t events_first_of_day(const struct history *history, int64_t now_s);

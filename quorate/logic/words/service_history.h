@@ -3,14 +3,13 @@
  * What has happened to the services, for the status page and `quorate log`. Does no I/O.
  *
  * It is read from the service log (common/probe/service_log.h), and is kept apart from the node's other
- * events, so that it pushes none of them out and runs no hooks. An outage begins when the service stops
- * working, and ends only when the service is seen to run, or is disabled. During a gap in the log, the state
- * is unknown. A gap does not end an outage.
+ * events, so that it pushes none of them out and runs no hooks. service_course.h has the rules,
+ * and service_lines.h the words.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_SERVICE_HISTORY_H
 #define QUORATE_QUORATE_LOGIC_WORDS_SERVICE_HISTORY_H
 
-#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/service_course.h"
 
 /* All times in this file are milliseconds since 1970. */
 struct service_change {
@@ -20,23 +19,19 @@ struct service_change {
     bool is_unplaced;
 };
 
-/*
- * A service that no node may run counts as down, unless the administrator has silenced that finding. A
- * silence can be added or removed at any time, so we compute the outages both ways. The caller picks the
- * events of the view that applies.
- */
-enum service_view { SERVICE_VIEW_PLAIN, SERVICE_VIEW_UNPLACED_ACCEPTED, SERVICE_VIEW_COUNT };
+struct service_interruption {
+    /* `end_ms` is 0 while the interruption lasts. */
+    int64_t start_ms, end_ms;
+    /* The service may have worked for this much of the time. */
+    int64_t unknown_ms;
+};
 
-/* Tracks the current outage of one service, in one view. */
-struct service_outage {
-    /* When the service was first seen not to work; 0 if it works, or that is unknown. */
-    int64_t interrupted_ms;
-    /* When the present outage began; 0 if there is none. */
-    int64_t began_ms;
-    /* The state was unknown just before interrupted_ms. */
-    bool follows_gap;
-    /* The state has been unknown at some time during the present outage. */
-    bool has_gap;
+/* What has happened to one service, in one view. */
+struct service_record {
+    struct service_course course;
+    /* The interruptions that have ended, the oldest first. They cover at least the last day. */
+    struct service_interruption *interruptions;
+    size_t count, capacity;
 };
 
 struct service_timeline {
@@ -46,26 +41,13 @@ struct service_timeline {
      */
     struct service_change *changes;
     size_t count, capacity;
-    /*
-     * When the service was restarted, while it has not yet been shown to work (SERVICE_UNPROVEN). Otherwise
-     * 0.
-     */
-    int64_t restarted_ms;
-    struct service_outage outages[SERVICE_VIEW_COUNT];
-};
-
-struct service_event {
-    int64_t time_ms;
-    enum event_kind kind;
-    char service[SERVICES_NAME_SIZE], node[SERVICES_NAME_SIZE];
-    /* The length of the outage that has ended, or of the gap in the log. */
-    int64_t duration_ms;
-    /*
-     * The event's time is uncertain. For the start of an outage, the service's state was unknown just before
-     * it. For the end, the state was unknown during part of the outage.
-     */
-    bool is_late;
-    enum service_view view;
+    /* The latest known state, and what has happened since. */
+    struct sighting latest;
+    /* Since when the state is unknown, or 0 if it is known. */
+    int64_t unknown_since_ms;
+    /* The time of the line that has reported latest.failed_ms. */
+    int64_t failure_line_ms;
+    struct service_record views[SERVICE_VIEW_COUNT];
 };
 
 /* The timelines and events of all services. A history starts out zeroed. */
@@ -76,11 +58,16 @@ struct service_history {
     /* Sorted by time. */
     struct service_event *events;
     size_t event_count, event_capacity;
-    /* The time of the latest line, and whether the states were known at that time. */
+    /* The time of the latest line that knew the states, and whether they are still known. */
     int64_t last_ms;
     bool is_known;
     /* Whether any process is writing the log now. The caller sets this. */
     bool has_writer;
+    /* This node's own events, or NULL. The caller sets this, and reads the event log first. */
+    const struct history *nodes;
+    /* The time of the last line of each earlier boot. */
+    int64_t *alive_ms;
+    size_t boot_count, boot_capacity;
 };
 
 /* Reads one line of the service log, without its newline. A malformed line is ignored. */
@@ -96,7 +83,14 @@ bool service_history_is_current(const struct service_history *history, int64_t n
 /* Returns the timeline of a service, or NULL if nothing is known about it. */
 const struct service_timeline *service_history_find(const struct service_history *history, const char *name);
 
-/* Converts a service event into a general event with a readable sentence. */
-void service_history_describe(const struct service_event *event, struct event *described);
+/*
+ * Gets the interruption that has not ended yet, as far as it has been observed. Returns false if there is
+ * none.
+ */
+bool service_history_ongoing(const struct service_history *history, const struct service_timeline *timeline,
+                             enum service_view view, int64_t now_s, struct service_interruption *ongoing);
+
+/* Adds to the cause of a boot event when the host was last known to run. `history` may be NULL. */
+void service_history_date_boot(const struct service_history *history, struct event *boot);
 
 #endif

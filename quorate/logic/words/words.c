@@ -270,6 +270,18 @@ struct local_time words_time(int64_t time_s)
     return time;
 }
 
+struct duration_text words_rough_duration(int64_t ms)
+{
+    int64_t step_s = 5, steps;
+
+    if (ms >= 600000)
+        step_s = 60;
+    else if (ms >= 120000)
+        step_s = 10;
+    steps = (ms + step_s * 500) / (step_s * 1000);
+    return text_duration((uint64_t)(steps > 0 ? steps * step_s : step_s));
+}
+
 const char *words_plural(uint64_t count)
 {
     return count == 1 ? "" : "s";

@@ -99,6 +99,9 @@ void words_add_votes(char *text, size_t size, const struct core_facts *core);
 /* Appends " The wait ends in 4 minutes.", or that it has no end if `seconds` is WIRE_FOREVER_S. */
 void words_add_wait(char *text, size_t size, uint32_t seconds);
 
+/* Words a duration that is known only to a few seconds. It is rounded, but never to less than 5 seconds. */
+struct duration_text words_rough_duration(int64_t ms);
+
 struct local_time {
     char date[48];   /* "2026-12-31" */
     char minute[8];  /* "23:59" */

@@ -49,7 +49,9 @@ def _places(sample, service):
 
 
 def _visible_places(sample, host, service):
-    """Returns where the host can know the service to work: not beyond a pulled cable, nor once its stop has begun."""
+    """Returns where the host can know the service to work: while it is managed, in reach, and not being stopped."""
+    if service in sample.explained:
+        return set()
     places = {node for node in _places(sample, service) if (node, service) not in sample.stopping}
     return places & {host} if sample.is_split else places
 
@@ -83,6 +85,9 @@ def _missing_interruptions(record, host, service):
         watched = _stretches(record.between(start, end), lambda sample: _watches(sample, host, service))
         if all(last - first <= notice_s for _, first, last in watched):
             continue
+        # The start of a service that has just been enabled is no interruption.
+        if not any(_places(one, service) for one in record.between(start - judge.BRIEF_S, start)):
+            continue
         told = [one for one in _told(record, host, service) if one.start <= end and one.end >= start]
         if judge.is_only_restarted(record, service, start, end):
             record.excuses["a service that is restarted along with another"] += 1
@@ -102,9 +107,10 @@ def _invented_interruptions(record, host, service):
             if all(_visible_places(one, host, service) for one in samples):
                 yield f"invents an interruption of {service} at {start:.0f} s"
             else:
-                record.excuses["an interruption of a service that is cut off, or cannot be stopped"] += 1
-        # Between two failures, a service is known to work only once it has outlived a monitor.
+                record.excuses["an interruption of a service that is unmanaged, cut off or stopping"] += 1
+        # After a failure or an outage, a service is known to work only once it has outlived a monitor.
         has_failed = any(name == service and first <= when <= last for when, name in record.noticed)
+        has_failed |= any(one.service == service and one.end == end for one in record.histories[host])
         allowed_s = entry.unknown_s + (record.notice_s if has_failed else _LAG_S)
         worked = _stretches(record.between(start, last), lambda sample: bool(_visible_places(sample, host, service)))
         if any(until - since > allowed_s for _, since, until in worked):
@@ -116,7 +122,9 @@ def _wrong_places(record, host, service):
     for entry in entries:
         recent = record.between(entry.time - record.notice_s, entry.time + 2)
         is_explained = any(service in one.explained for one in recent)
-        if not is_explained and not any(entry.node in _places(one, service) for one in recent):
+        places = [_places(one, service) for one in recent]
+        is_right = any(entry.node in nodes if entry.node else len(nodes) > 1 for nodes in places)
+        if not is_explained and not is_right:
             yield f"puts {service} on {entry.node} at {entry.time:.0f} s, where it does not run"
 
     def watched_places(sample):

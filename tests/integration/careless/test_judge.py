@@ -5,7 +5,7 @@ import math
 
 import pytest
 
-from . import judge
+from . import history, judge
 
 pytestmark = pytest.mark.quick
 
@@ -85,6 +85,46 @@ def test_bad_news_must_not_be_the_last_word_of_a_quiet_day():
 def test_history_must_match_the_outages_that_the_client_saw(outages, wrong):
     day = _day(lambda time: 100 <= time < 400, histories={"n1": [judge.Outage("db", *one) for one in outages]})
     assert [wrong in text for text in judge.wrong_histories(day)] == ([True] if wrong else [])
+
+
+def _up(since, time, node="n1"):
+    return history.Entry(time, "service_up", "db", node, since)
+
+
+def _wrong_entries(day, entries):
+    day.entries, day.read_times, day.histories = {"n1": entries}, {"n1": 599}, {"n1": []}
+    return [text.split()[4] for text in history.wrong_entries(day)]
+
+
+@pytest.mark.parametrize(
+    "entries, wrongs",
+    [
+        ([_up(110, 195)], []),
+        ([], ["lacks"]),
+        ([_up(170, 195)], ["shortens"]),
+        ([_up(110, 150)], ["shortens"]),
+        ([_up(110, 240)], ["prolongs"]),
+        ([_up(110, 195, "n2")], ["puts", "lacks"]),
+        ([_up(110, 195), _up(400, 405)], ["invents"]),
+    ],
+)
+def test_history_must_have_an_interruption_that_is_too_short_for_an_alarm(entries, wrongs):
+    assert _wrong_entries(_day(lambda time: 100 <= time < 190), entries) == wrongs
+
+
+def test_history_must_have_a_move_without_an_interruption():
+    day = _day(lambda _: False)
+    day.samples[300:] = [one._replace(roles={("n2", "db", "promoted")}) for one in day.samples[300:]]
+    assert _wrong_entries(day, []) == ["lacks"]
+    assert not _wrong_entries(day, [history.Entry(310, "service_moved", "db", "n2")])
+
+
+def test_history_must_have_a_failure_unless_a_cleanup_has_erased_it():
+    day = _day(lambda time: 100 <= time < 103, failures=[(102, "n1", "db")])
+    assert _wrong_entries(day, []) == ["lacks"]
+    assert not _wrong_entries(day, [history.Entry(102, "service_failed", "db", "n1")])
+    day.cleanups = [105]
+    assert (_wrong_entries(day, []), day.excuses.total()) == ([], 1)
 
 
 def test_an_unexplained_outage_needs_an_urgent_message_in_time():

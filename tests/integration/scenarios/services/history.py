@@ -52,7 +52,7 @@ def test_history_of_200_guests_survives_a_power_cut(lab):
     two.boot()
     assert len(_events(two, "service_down")) == 400
     assert len(_events(two, "service_up")) == 200
-    wait_says(two, "n2 lost quorum.", "vm:299 runs again on n1", "crashed or lost power", command="log")
+    wait_says(two, "n2 lost quorum.", "and 194 more run again on n1", "crashed or lost power", command="log")
 
 
 def test_history_is_written_by_the_sender_without_our_device(lab):
@@ -72,3 +72,27 @@ def test_history_is_written_by_the_sender_without_our_device(lab):
     assert "service_" not in calls.read_text()
     sender.kill()
     assert "The state of the services has been unknown since" in admin.quorate(one, "log").err
+
+
+@pytest.mark.ci
+def test_history_tells_a_split_from_a_crash_and_a_shutdown(lab):
+    """The device records why the other node has left, and the arbiter says since when it has a record."""
+    arbiter, cluster = our_cluster(lab)
+    one, two = cluster.nodes.values()
+
+    def wait_cause(words):
+        wait_for(words, lambda: any(words in str(left["cause"]) for left in _events(one, "node_left")[-1:]), WAIT_S)
+
+    split(cluster, 1, 2)
+    wait_cause("the arbiter could still reach both sides")
+    wait_says(two, "the arbiter could still reach both sides", command="log")
+    cluster.heal()
+    cluster.wait_all()
+    two.power_off()
+    wait_cause("It crashed")
+    two.boot()
+    cluster.wait_all()
+    wait_says(two, "It was last known to run at", command="log")
+    two.stop()
+    wait_cause("It was shut down.")
+    assert "The arbiter has kept this record since" in admin.quorate(arbiter, "log").err
