@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/rescue.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/events.h"
@@ -405,6 +406,16 @@ bool check_missing(const struct facts *facts, struct finding *f)
         SAY(f->title, "%s was shut down", name);
         SAY(f->what, "%s was shut down.", name);
         SAY(f->short_what, "The cluster runs without it.");
+    } else {
+        SAY(f->title, NODE_HAS_CRASHED, name);
+        SAY(f->what, "%s is missing.", name);
+        SAY(f->short_what, "This node has no contact with it.");
+    }
+    if (outages_is_unfenced(facts, f->subject.node)) {
+        remedy_add(f, "Bring %s back only after it has been fenced, or confirmed to be off.", name);
+        return true;
+    }
+    if (f->is_planned) {
         SAY(f->short_remedy, "Start %s, or run `quorate silence %s` here.", name, finding_id(f).text);
         remedy_add(f, "Start %s. If it stays off on purpose, run `quorate silence %s`.", name,
                    finding_id(f).text);
@@ -412,9 +423,6 @@ bool check_missing(const struct facts *facts, struct finding *f)
             remedy_add(f, "Start it only when the network to this node works.");
         return true;
     }
-    SAY(f->title, NODE_HAS_CRASHED, name);
-    SAY(f->what, "%s is missing.", name);
-    SAY(f->short_what, "This node has no contact with it.");
     if (fields_has_id(facts->device.cause.line, "losers", f->subject.node->id))
         SAY(f->short_remedy, "Check the network between the nodes.");
     else if (!facts_vote_is_forced(facts))

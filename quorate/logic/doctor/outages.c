@@ -257,6 +257,19 @@ static bool is_unfenceable(const struct facts *facts, const struct service *issu
     return issue->cause == CAUSE_UNFENCEABLE;
 }
 
+bool outages_is_unfenced(const struct facts *facts, const struct node_facts *node)
+{
+    const struct services_node *place = services_find_node(facts, node);
+
+    for (uint32_t i = 0; i < facts->services.issue_count; i++) {
+        const struct service *issue = &facts->services.issues[i];
+
+        if (issue->cause == CAUSE_UNFENCED && blamed_node(facts, issue) == node)
+            return true;
+    }
+    return place != NULL && place->fencing_has_failed;
+}
+
 bool check_cannot_fence(const struct facts *facts, struct finding *f)
 {
     const struct services_node *node = services_find_node(facts, f->subject.node);
@@ -264,7 +277,7 @@ bool check_cannot_fence(const struct facts *facts, struct finding *f)
     if (node == NULL || !facts->core.quorate)
         return false;
     add_outage(facts, CAUSE_UNFENCED, f);
-    if (node->fencing_has_failed || f->is_outage) {
+    if (outages_is_unfenced(facts, f->subject.node)) {
         SAY(f->what, "Pacemaker cannot fence %s, and recovers no services until it has.", node->name);
         SAY(f->title, "%s cannot be fenced%s", node->name, f->is_outage ? ", and services are down" : "");
         if (!f->is_outage)

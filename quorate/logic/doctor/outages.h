@@ -26,4 +26,7 @@ struct words outages_list(const struct facts *facts, unsigned states);
 /* Returns whether it is known where the services run, and none is SERVICE_PENDING or SERVICE_UNPROVEN. */
 bool outages_are_settled(const struct facts *facts);
 
+/* Returns whether the manager has failed to fence the node, so that the doctor advises switching it off. */
+bool outages_is_unfenced(const struct facts *facts, const struct node_facts *node);
+
 #endif

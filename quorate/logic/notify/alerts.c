@@ -391,6 +391,71 @@ static struct alert *find_leader(struct alerts *alerts, uint64_t now_ms)
     return more_follow && now_ms - alerts->due_ms < GROUP_WAIT_MS ? NULL : leader;
 }
 
+static void say_what_runs(const struct facts *facts, struct alert *alert)
+{
+    struct words running = outages_list(facts, STATES(SERVICE_RUNNING));
+
+    if (outages_list(facts, STATES(SERVICE_DOWN)).count > 0)
+        SAY(alert->title, "Some services are running, but not all");
+    else if (running.count > FINDINGS_SHOWN_MAX)
+        SAY(alert->title, "%u services are running", running.count);
+    else
+        SAY(alert->title, "%s %s running", running.text, running.count == 1 ? "is" : "are");
+}
+
+static struct words between_tabs(const char *name)
+{
+    struct words key = {0};
+
+    SAY(key.text, "\t%s\t", name);
+    return key;
+}
+
+static void note_services_down(struct alert *alert, const struct facts *facts)
+{
+    alert->down[0] = '\0';
+    for (uint32_t i = 0; i < facts->services.summary_count; i++) {
+        if (outages_state(facts, &facts->services.summaries[i]) == SERVICE_DOWN)
+            SAY(alert->down, "%s", between_tabs(facts->services.summaries[i].name).text);
+    }
+    if (strlen(alert->down) + 1 == sizeof(alert->down))
+        alert->down[0] = '\0';
+}
+
+/* Titles the end of an outage that a node was to blame for by the services that run again, if any do. */
+static void title_by_services(struct alert *alert, const struct facts *facts)
+{
+    struct word_list back = {0};
+
+    for (uint32_t i = 0; i < facts->services.summary_count; i++) {
+        const struct service_summary *service = &facts->services.summaries[i];
+
+        if (outages_state(facts, service) == SERVICE_RUNNING &&
+            (alert->down[0] == '\0' || strstr(alert->down, between_tabs(service->name).text) != NULL))
+            words_list_add(&back, words_name(service->name).text);
+    }
+    if (back.count == 0)
+        return;
+    alert->is_titled_by_services = true;
+    alert->title[0] = '\0';
+    if (alert->down[0] == '\0' || back.count > FINDINGS_SHOWN_MAX)
+        say_what_runs(facts, alert);
+    else
+        SAY(alert->title, "%s %s again", words_list(&back, "and").text, back.count == 1 ? "runs" : "run");
+}
+
+/* Follows an outage that a node is to blame for. Call it when a change of the alert is about to be told. */
+static void follow_outage(struct alert *alert, const struct facts *facts)
+{
+    alert->is_titled_by_services = false;
+    if (findings_scope(alert->name).subject != SUBJECT_NODE)
+        return;
+    if (alert->seen == PRIORITY_URGENT)
+        note_services_down(alert, facts);
+    else if (alert->told == PRIORITY_URGENT && alert->finding == NULL)
+        title_by_services(alert, facts);
+}
+
 static void set_title(struct alert *alert)
 {
     const struct finding *f = alert->finding;
@@ -413,7 +478,7 @@ static void set_title(struct alert *alert)
  * Marks the due changes as reported. Changes of the same kind as `leader` are included slightly before they
  * are due. When one failure cuts off several clusters, they time out one by one, but should share a message.
  */
-static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
+static void tell(struct alerts *alerts, struct alert leader, const struct facts *facts, uint64_t now_ms)
 {
     for (size_t i = 0; i < alerts->count; i++) {
         struct alert *alert = &alerts->list[i];
@@ -427,6 +492,7 @@ static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
             continue;
         if (alert->finding != NULL)
             set_title(alert);
+        follow_outage(alert, facts);
         alert->news = priority_of_change(alert);
         if (alert->seen < alert->told && !alert->is_recovering)
             alert->penalty += is_planned ? PLANNED_PENALTY : PENALTY;
@@ -470,21 +536,14 @@ static bool can_follow_up(const struct alerts *alerts, const struct facts *facts
 static const struct alert *find_follow_up(struct alerts *alerts, const struct facts *facts, uint64_t now_ms)
 {
     struct alert *follow_up = &alerts->follow_up;
-    struct words running;
 
     if (!alerts->owes_follow_up || !can_follow_up(alerts, facts) || follow_up->changed_ms == 0)
         follow_up->changed_ms = now_ms;
     if (now_ms - follow_up->changed_ms < FOR_MS)
         return NULL;
-    running = outages_list(facts, STATES(SERVICE_RUNNING));
     alerts->owes_follow_up = false;
     *follow_up = (struct alert){.told = PRIORITY_DEFAULT, .news = PRIORITY_DEFAULT};
-    if (outages_list(facts, STATES(SERVICE_DOWN)).count > 0)
-        SAY(follow_up->title, "Some services are running, but not all");
-    else if (running.count > FINDINGS_SHOWN_MAX)
-        SAY(follow_up->title, "%u services are running", running.count);
-    else
-        SAY(follow_up->title, "%s %s running", running.text, running.count == 1 ? "is" : "are");
+    say_what_runs(facts, follow_up);
     return follow_up;
 }
 
@@ -507,7 +566,7 @@ const struct alert *alerts_step(struct alerts *alerts, const struct facts *facts
     observe(alerts, facts, findings, now_ms);
     leader = find_leader(alerts, now_ms);
     if (leader != NULL) {
-        tell(alerts, *leader, now_ms);
+        tell(alerts, *leader, facts, now_ms);
         note_open_question(alerts, leader, facts);
         alerts->follow_up.changed_ms = now_ms;
     } else {

@@ -52,6 +52,13 @@ struct alert {
     bool is_event; /* the alert reports a past event, so its end needs no message */
     /* The latest finding said that a whole cluster was shut down. */
     bool is_shut_down;
+    /*
+     * If a node is to blame for an outage, these are the services that were down, each between two tabs. It
+     * is "" if they are unknown or too many.
+     */
+    char down[FACTS_TEXT_SIZE];
+    /* That outage has ended, and `title` says which services run. */
+    bool is_titled_by_services;
 
     /* The remaining fields describe only the latest alerts_step(). */
     const struct finding *finding; /* NULL if the finding is gone */

@@ -77,12 +77,15 @@ struct words notice_title(const struct alert *alert, const char *host)
         const char *format; /* %s is the subject */
     } ends[] = {{CHECK_ARBITER, "The arbiter is back"},
                 {CHECK_ARBITER_DAEMON, "The arbiter is back"},
+                {CHECK_CANNOT_FENCE, "Fencing %s is no longer a problem"},
+                {CHECK_CERTIFICATE_EXPIRED, "This node has a valid certificate again"},
                 {CHECK_CLUSTERS_DEGRADED, "All nodes of %s have the vote again"},
                 {CHECK_CLUSTERS_SPLIT, "Cluster %s is no longer split"},
                 {CHECK_CLUSTERS_VANISHED, "Cluster %s is connected again"},
                 {CHECK_CLUSTERS_WITHOUT_VOTE, "Cluster %s has the vote again"},
                 {CHECK_COROSYNC, "corosync is back"},
                 {CHECK_DEVICE, "corosync-qdevice is back"},
+                {CHECK_LOOPBACK_ADDRESS, "corosync no longer uses a loopback address"},
                 {CHECK_NO_QUORUM, "Quorum is back"},
                 {CHECK_NODE_MISSING, "%s is back"},
                 {CHECK_NODE_UNAVAILABLE, "%s can take services again"},
@@ -92,7 +95,7 @@ struct words notice_title(const struct alert *alert, const char *host)
 
     while (i < ARRAY_COUNT(ends) && ends[i].check != alert->check)
         i++;
-    if (alert->told != PRIORITY_NONE)
+    if (alert->told != PRIORITY_NONE || alert->is_titled_by_services)
         SAY(title.text, "%s", alert->title);
     else if (alert->is_removed)
         SAY(title.text, "No longer reported: %s", alert->title);
@@ -256,7 +259,7 @@ static void fit_action(struct draft *draft, const struct finding *f)
 static void add_beyond_title(struct words *rest, const char *text, const char *title)
 {
     static const char *const joints[][2] = {{". ", ""},
-                                            {", so ", "So "},
+                                            {", so ", "As a result, "},
                                             {", because ", "That is because "},
                                             {": it ", "It "},
                                             {": its ", "Its "},
