@@ -253,7 +253,6 @@ static void put_vanished(const struct arbiter_facts *arbiter, struct q_buf *out)
 /* Appends the arbiter's metrics. Clusters are counted by state, because there may be thousands of them. */
 static void put_served(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
-    static const char *const states[] = {"whole", "partly", "split", "shut_down", "without_vote", "vanished"};
     static const char name[] = "quorate_arbiter_clusters";
     uint32_t nodes = 0;
 
@@ -271,7 +270,8 @@ static void put_served(const struct arbiter_facts *arbiter, struct q_buf *out)
      */
     for (int i = 0; i < CLUSTER_STATE_COUNT; i++) {
         if (arbiter->is_ours || (i != CLUSTER_SHUT_DOWN && i != CLUSTER_VANISHED))
-            text_append(out, "%s{state=\"%s\"} %" PRIu32 "\n", name, states[i], arbiter->in_state[i]);
+            text_append(out, "%s{state=\"%s\"} %" PRIu32 "\n", name, served_state_names[i],
+                        arbiter->in_state[i]);
     }
     put_vanished(arbiter, out);
     put_one(out, "quorate_arbiter_nodes", "Nodes that are connected", nodes);

@@ -87,6 +87,11 @@ class _Prometheus:
         lines = [line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#")]
         self.stages.append({_with_labels(series, host): float(value) for series, value in lines})
 
+    def scrape_dead(self, dead):
+        """Adds a stage in which these hosts do not answer. Neither does a target that is none of ours."""
+        stage = {_with_labels("up", host): float(host not in dead) for host in self.hosts}
+        self.stages.append({**stage, "up{job='printer',instance='p'}": 0.0})
+
     def check(self, expressions, alerts):
         """Each expression has a value in the second stage. `alerts` lists who fires in each, early and late."""
         rules = _MONITORING / "alerts.yml"
@@ -129,6 +134,8 @@ class _Prometheus:
 def _our_dashboard():
     """What our dashboard for arbiters asks."""
     panels = json.loads((_MONITORING / "grafana-arbiter.json").read_text(encoding="utf-8"))["panels"]
+    tiles = [target for panel in panels if panel["type"] == "stat" for target in panel["targets"]]
+    assert all(tile["instant"] for tile in tiles), "a range query would show the last value of a dead arbiter"
     return [target["expr"].replace("$instance", ".*") for panel in panels for target in panel["targets"]]
 
 
@@ -136,7 +143,7 @@ def _our_dashboard():
 @pytest.mark.mixes(*ANY_MIX)
 def test_metrics_and_alerts__promtool_accepts_the_metrics_and_the_rules_fire(lab):
     """promtool accepts the metrics; the dashboards of ha_cluster_exporter find theirs; our alert rules fire for a dead
-    link, a lost quorum and a dead service, late for a clean shutdown, and not for what is silenced."""
+    link, a lost quorum, a dead service and dead hosts, late for a clean shutdown, and not for what is silenced."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
@@ -171,13 +178,17 @@ def test_metrics_and_alerts__promtool_accepts_the_metrics_and_the_rules_fire(lab
     prometheus.scrape()
     for facts, *_ in _CASES:
         prometheus.scrape_case(facts)
+    for dead in ([], [one], [], prometheus.hosts):
+        prometheus.scrape_dead(dead)
+    host_down, all_down = ["QuorateHostDown"], ["QuorateAllHostsDown"]
+    deaths = [([], []), ([], host_down), ([], []), (all_down, all_down + host_down)]
     problem, warning = ["QuorateProblem"], ["QuorateWarning"]
     prometheus.check(
         [
             *_DASHBOARDS,
             *(asked for asked in _our_dashboard() if lab.arbiter_flavour == "ours" or "decisions" not in asked),
         ],
-        [([], []), ([], warning), ([], []), (problem, problem + warning), *(case[1:] for case in _CASES)],
+        [([], []), ([], warning), ([], []), (problem, problem + warning), *(case[1:] for case in _CASES), *deaths],
     )
 
     served = _metrics(lab.the_arbiter)
@@ -223,7 +234,7 @@ def test_prometheus_scrapes__node_and_arbiter_deliver_their_metrics(lab):
         return one.host.run([_PROMTOOL, "query", "instant", "http://127.0.0.1:9090", query]).out.strip()
 
     for target, query in zip(
-        targets, ("ha_cluster_corosync_quorate == 1", "quorate_arbiter_clusters{state='whole'} == 1")
+        targets, ("ha_cluster_corosync_quorate == 1", "quorate_arbiter_clusters{state='healthy'} == 1")
     ):
         wait_for(f"{query} from {target}", lambda target=target, query=query: target in answer(query), _SCRAPED_S)
     assert answer("up == 0") == "", "hosts that Prometheus does not reach"
