@@ -17,7 +17,9 @@ const struct site_row site_rows[SITE_CONTENTS] = {
     [SITE_UNCHANGED] = {304, "application/json", ""},
     [SITE_NOT_FOUND] = {404, TEXT, "Not found. Try /, /health, /metrics and /status.json.\n"},
     [SITE_METHOD] = {405, TEXT, "Only GET and HEAD are allowed.\n"},
-    [SITE_HOST] = {421, TEXT, "Use localhost or an IP address as the name of this host.\n"},
+    [SITE_HOST] = {421, TEXT,
+                   "Use localhost or an IP address as the name of this host. To allow other names, as behind "
+                   "a proxy, start quorate serve with --public.\n"},
     [SITE_STALE] = {503, TEXT, "quorate serve has not heard from its collector for too long.\n"},
 };
 
