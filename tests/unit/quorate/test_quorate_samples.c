@@ -44,6 +44,7 @@ TEST(event_log_loads)
         assert_int_equal(event->time_ms, expected[i].time_ms);
     }
     assert_non_null(strstr(events_get(&history, 1)->cause, "tie-breaker"));
+    assert_true(events_get(&history, 0)->is_planned);
     assert_true(events_get(&history, 5)->is_planned);
     assert_int_equal(history.since_ms, AT(300));
     assert_int_equal(history.closed_ms, AT(400));
@@ -74,6 +75,11 @@ TEST(service_log_loads)
     assert_int_equal(history.events[0].kind, EVENT_SERVICE_FAILED);
     assert_int_equal(history.events[0].time_ms, AT(10));
     assert_string_equal(history.events[0].node, "n1");
+    assert_int_equal(db->latest.monitor_s, 60);
+    assert_int_equal(service_history_find(&history, "ping")->changes[2].state, SERVICE_PENDING);
+    assert_int_equal(history.events[history.event_count - 2].kind, EVENT_FENCING_FAILED);
+    assert_int_equal(history.events[history.event_count - 1].kind, EVENT_NODE_FENCED);
+    assert_int_equal(history.alive_ms[0], AT(99));
 }
 
 TEST(told_alerts_load)

@@ -9,8 +9,8 @@ import pytest
 from lab import admin, doctor
 from lab.our_device import split
 from lab.proxmox import Proxmox
-from lab.services import PRIMARY, PRIORITY, wait_says, wait_weight, wait_weights
-from lab.wait import pause_ms
+from lab.services import PRIMARY, PRIORITY, WAIT_S, wait_says, wait_weight, wait_weights
+from lab.wait import pause_ms, wait_for
 
 from .. import ANY_CORE
 
@@ -102,6 +102,41 @@ def test_proxmox_after_reset__guest_does_not_count_as_running(lab):
     wait_says(two, "No services run here")
     cluster.heal()
     doctor.wait_finding(two, "service_pending", "vm:100 is not running yet")
+
+
+def _wait_logged(node, words, count=1):
+    path = admin.root(node, "/run/quorate/service-events")
+    wait_for(f"{count} lines with {words!r}", lambda: path.exists() and path.read_text().count(words) >= count, WAIT_S)
+
+
+def test_proxmox_guest_keeps_dying__its_restarts_add_up(lab):
+    """Each restart of an HA guest is in the history, and the fifth brings a warning."""
+    _, proxmox, one, _ = _start(lab)
+    guest = proxmox.start_guest(one, "vm:100", ha=True)
+    for count in range(1, 6):
+        _wait_logged(one, " running\tvm:100", count)
+        assert "has restarted" not in doctor.quorate(one, "doctor").out
+        guest.kill()
+        wait_says(one, "vm:100 stopped running.", command="log")
+        guest = proxmox.start_process(one, "vm:100", ha=True)
+    doctor.wait_finding(one, "service_failing", "vm:100 has restarted at least 5 times")
+    _wait_logged(one, " running\tvm:100", 6)
+    assert admin.quorate(one, "log").out.count("vm:100 runs again on n1, after") == 5
+
+
+def test_proxmox_fencing__is_in_the_history(lab):
+    """HA has a lost node in the state "fence" until its watchdog must have reset it."""
+    _, proxmox, one, two = _start(lab)
+    proxmox.start_guest(two, "vm:100", ha=True)
+    _wait_logged(one, " running\tvm:100")
+    two.kill()
+    wait_says(one, "vm:100 stopped running.", command="log")
+    guests = {"service_status": {"vm:100": {"node": "n2", "state": "recovery"}}}
+    proxmox.write({"ha/manager_status": {"node_status": {"n2": "fence"}, **guests}})
+    wait_says(one, "vm:100 went down.", command="log")
+    assert "fenced" not in admin.quorate(one, "log").out
+    proxmox.write({"ha/manager_status": {"node_status": {"n2": "unknown"}, **guests}})
+    wait_says(one, "n2 was fenced.", command="log")
 
 
 def test_proxmox_ha_never_ran__its_running_guest_is_a_warning(lab):
