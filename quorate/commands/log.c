@@ -60,7 +60,9 @@ static void print_gaps(const struct facts *facts)
         fputs("Nothing records quorum on this node now. To record it, run systemctl enable --now quorate.\n",
               stderr);
     if (services->event_count > 0)
-        fputs("The services are polled, so their times can be several seconds late.\n", stderr);
+        fputs("The services are polled, so their times can be several seconds late, and a move may hide a "
+              "brief interruption.\n",
+              stderr);
     if (service_history_is_current(services, facts->now))
         return;
     if (services->last_ms != 0)

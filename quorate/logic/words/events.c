@@ -243,7 +243,7 @@ static void explain_departure(const struct history *history, struct event *event
         cause = "It was shut down.";
         event->is_planned = true;
     } else if (was_split_off(history, event)) {
-        cause = "The network between the nodes had failed: the arbiter could still reach both sides.";
+        cause = "The network between the nodes had failed. Both sides still reached the arbiter.";
     } else if (event->cause[0] == '\0' && fields_has_id(fields, "lost", event->node_id)) {
         cause = "It crashed or lost power, or the network failed.";
     }

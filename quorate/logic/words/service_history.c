@@ -403,8 +403,8 @@ void service_history_date_boot(const struct service_history *history, struct eve
         if (history->alive_ms[i] < boot->time_ms)
             alive_ms = MAX(alive_ms, history->alive_ms[i]);
     }
-    SAY(sentence.text, "It was last known to run at %s, %s earlier.", words_time(alive_ms / 1000).second,
-        words_rough_duration(boot->time_ms - alive_ms).text);
+    SAY(sentence.text, "It was last known to run at %s, about %s earlier.",
+        words_time(alive_ms / 1000).second, words_rough_duration(boot->time_ms - alive_ms).text);
     words_continue(sentence.text, sizeof(sentence.text), boot->cause);
     boot->cause[0] = '\0';
     SAY(boot->cause, "%s", sentence.text);

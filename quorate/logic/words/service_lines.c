@@ -239,6 +239,13 @@ static void describe_service(const struct service_line *line, struct event *desc
         described->cause[strlen(described->cause) - 1] = '\0'; /* the blank after the last sentence */
 }
 
+static void describe_gap(const struct service_event *event, struct event *described)
+{
+    SAY(described->text, "This node has no record of the services for the next %s.",
+        words_rough_duration(event->unknown_ms).text);
+    SAY(described->cause, "Another node's history may cover that time.");
+}
+
 void service_lines_describe(const struct service_line *line, struct event *described)
 {
     const struct service_event *event = &line->event;
@@ -251,8 +258,7 @@ void service_lines_describe(const struct service_line *line, struct event *descr
     else if (event->kind == EVENT_FENCING_FAILED)
         SAY(described->text, "%s could not be fenced.", event->node);
     else if (event->kind == EVENT_SERVICES_UNKNOWN)
-        SAY(described->text, "This node has no record of the services for the next %s.",
-            words_rough_duration(event->unknown_ms).text);
+        describe_gap(event, described);
     else
         describe_service(line, described);
 }

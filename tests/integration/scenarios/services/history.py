@@ -84,8 +84,8 @@ def test_history_tells_a_split_from_a_crash_and_a_shutdown(lab):
         wait_for(words, lambda: any(words in str(left["cause"]) for left in _events(one, "node_left")[-1:]), WAIT_S)
 
     split(cluster, 1, 2)
-    wait_cause("the arbiter could still reach both sides")
-    wait_says(two, "the arbiter could still reach both sides", command="log")
+    wait_cause("Both sides still reached the arbiter")
+    wait_says(two, "Both sides still reached the arbiter", command="log")
     cluster.heal()
     cluster.wait_all()
     two.power_off()
