@@ -79,6 +79,8 @@ def network():
 def disk():
     """Docker's volumes are on a file system of their own."""
     install("e2fsprogs")
+    # Unless its directory is a mount point already, Docker makes it one, which would hide the volumes' file system.
+    must("mkdir -p /var/lib/docker && mount --bind /var/lib/docker /var/lib/docker")
     with contextlib.closing(Disk(VOLUME.parents[1])) as mounted:
         (mounted.path / "lost+found").rmdir()  # Docker would take it for a volume
         yield mounted
