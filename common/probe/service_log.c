@@ -56,6 +56,12 @@ static void log_service(struct update *update, const struct service_summary *ser
     char node[SERVICES_TEXT_SIZE + 16] = "";
     uint64_t running = 0;
 
+    /*
+     * A promotable service that is not meant to have a primary has only replicas, for example while it is
+     * being disabled. Logging their nodes would look like a move.
+     */
+    if (state == SERVICE_RUNNING && service->is_promotable && !service->needs_promotion)
+        state = SERVICE_DISABLED;
     if (state == SERVICE_RUNNING)
         running = service->nodes[INSTANCE_RUNNING];
     else if (state == SERVICE_UNPROVEN)
