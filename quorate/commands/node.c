@@ -243,7 +243,7 @@ enum q_err run_join(struct call *call, struct q_failure *why)
         return Q_ERR_INVALID;
     if (plan_choose_stale_node(facts, &request, why) != Q_OK)
         return Q_ERR_INVALID;
-    gather_arbiter_guest(host, facts);
+    gather_arbiter_guest(host, facts, &facts->examination.tested.guest);
     return change_node(options, &request, facts, why);
 }
 

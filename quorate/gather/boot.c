@@ -46,7 +46,7 @@ static void add_finding(struct boot_finding *list, const char *subject, const ch
     SAY(at->evidence, "%s", evidence);
 }
 
-#define FOUND(problem, subject, ...) add_finding(facts->boot.found[problem], subject, kept_text(__VA_ARGS__))
+#define FOUND(problem, subject, ...) add_finding(boot->found[problem], subject, kept_text(__VA_ARGS__))
 
 /*
  * Returns a file's NUL-terminated content, valid until the next call, or NULL with errno. `size` may be NULL.
@@ -215,7 +215,8 @@ bool gather_unit_overrides(const char *unit, const char *key)
     return does;
 }
 
-static void examine_daemon(struct facts *facts, const char *unit, const char *variable, const char *pid_file)
+static void examine_daemon(const struct facts *facts, struct boot_facts *boot, const char *unit,
+                           const char *variable, const char *pid_file)
 {
     const char *unit_file = kept_text("%s.service", unit);
     const char *own_units = kept_text(OWN_UNITS, unit);
@@ -245,7 +246,7 @@ static void examine_daemon(struct facts *facts, const char *unit, const char *va
               access(kept_text("/etc/sysconfig/%s", unit), F_OK) == 0 ? "sysconfig" : "default", unit);
 }
 
-static void examine_directory(struct facts *facts, const char *path, bool is_made_at_start)
+static void examine_directory(struct boot_facts *boot, const char *path, bool is_made_at_start)
 {
     if (!file_has_room(path) && errno != EACCES && (errno != ENOENT || !is_made_at_start))
         FOUND(BOOT_DIRECTORY, path, "%s: %s", path, strerror(errno));
@@ -254,7 +255,7 @@ static void examine_directory(struct facts *facts, const char *path, bool is_mad
 /* ---- corosync ---- */
 
 /* Runs `corosync -t`. Each run logs an alarming exit message, so files that have passed are not retested. */
-static void test_file(struct facts *facts)
+static void test_file(const struct facts *facts, struct boot_facts *boot)
 {
     static const char files[] = "{" COROSYNC_CONF "," Q_CONFDIR "/uidgid.d/*,/etc/passwd,/etc/group}";
     uint64_t digest;
@@ -270,7 +271,7 @@ static void test_file(struct facts *facts)
         remember("corosync.tested", (struct note){.digest = digest});
 }
 
-static void examine_file(struct facts *facts)
+static void examine_file(const struct facts *facts, struct boot_facts *boot)
 {
     char value[CONF_VALUE_SIZE];
     size_t size;
@@ -281,11 +282,11 @@ static void examine_file(struct facts *facts)
         return;
     }
     examine_directory(
-        facts, conf_value(text, size, "system.state_dir", value) ? value : Q_STATEDIR "/corosync", false);
+        boot, conf_value(text, size, "system.state_dir", value) ? value : Q_STATEDIR "/corosync", false);
     if (conf_value(text, size, "logging.to_logfile", value) && strcmp(value, "yes") == 0 &&
         conf_value(text, size, "logging.logfile", value))
-        examine_directory(facts, dirname(value), false);
-    test_file(facts);
+        examine_directory(boot, dirname(value), false);
+    test_file(facts, boot);
 }
 
 /* Returns the path of the ring's key file, or NULL if it uses none. */
@@ -321,7 +322,7 @@ bool gather_key_has_changed(const struct facts *facts)
            (in_ms(st.st_mtim) > loaded_ms || note.digest != 0);
 }
 
-static void examine_key(struct facts *facts)
+static void examine_key(const struct facts *facts, struct boot_facts *boot)
 {
     const char *path = key_path(facts);
     struct stat st;
@@ -338,7 +339,7 @@ static void examine_key(struct facts *facts)
  * Checks that each link's configured UDP port is open. Upstream's corosync accepts another port in a reload,
  * and shows it, but keeps using the old one.
  */
-static void examine_ports(struct facts *facts, const struct node_facts *own)
+static void examine_ports(const struct facts *facts, struct boot_facts *boot, const struct node_facts *own)
 {
     const struct settings_facts *file = &facts->file_settings;
 
@@ -366,7 +367,7 @@ static void examine_ports(struct facts *facts, const struct node_facts *own)
  * Checks that `name` still resolves to the address in use. Pass `must_be_first` for corosync, which uses only
  * the first result. The device can use any of them.
  */
-static void examine_name(struct facts *facts, const char *name, const char *used, bool must_be_first)
+static void examine_name(struct boot_facts *boot, const char *name, const char *used, bool must_be_first)
 {
     struct addrinfo hints = {.ai_family = strchr(used, ':') != NULL ? AF_INET6 : AF_INET,
                              .ai_socktype = SOCK_DGRAM},
@@ -394,7 +395,7 @@ static const char *without_port(const char *text)
     return colon == NULL ? text : kept_text("%.*s", (int)(colon - text) - 2 * bracket, text + bracket);
 }
 
-static void examine_names(struct facts *facts)
+static void examine_names(const struct facts *facts, struct boot_facts *boot)
 {
     const struct core_facts *core = &facts->core;
     char address[64];
@@ -403,14 +404,14 @@ static void examine_names(struct facts *facts)
     for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
         for (const char *at = node->addresses; node->is_member && (at = strstr(at, "r(")) != NULL; at++) {
             if (sscanf(at, "r(%u) ip(%63[^)])", &link, address) == 2 && link < FACTS_LINKS_MAX)
-                examine_name(facts, node->links[link].address, address, true);
+                examine_name(boot, node->links[link].address, address, true);
         }
     }
     if (facts->device.connected && facts->device.address[0] != '\0')
-        examine_name(facts, without_port(facts->device.arbiter), without_port(facts->device.address), false);
+        examine_name(boot, without_port(facts->device.arbiter), without_port(facts->device.address), false);
 }
 
-static void examine_program(struct facts *facts, const char *program)
+static void examine_program(struct boot_facts *boot, const char *program)
 {
     FILE *file = access(program, X_OK) == 0 ? fopen(program, "re") : NULL;
     char interpreter[FACTS_TEXT_SIZE];
@@ -429,7 +430,7 @@ static void examine_program(struct facts *facts, const char *program)
  * Checks that the heuristics commands exist. The device notices a missing command only when it runs the
  * heuristics. With "mode: sync", that happens during a membership change, which is too late.
  */
-static void examine_heuristics(struct facts *facts)
+static void examine_heuristics(const struct facts *facts, struct boot_facts *boot)
 {
     const struct settings_facts *settings = &facts->core.settings;
     char options[WORDS_SIZE] = "";
@@ -448,31 +449,32 @@ static void examine_heuristics(struct facts *facts)
         if (program[0] != '/' && strstr(options, "heuristics_use_execvp") == NULL)
             FOUND(BOOT_HEURISTIC, program, "%s needs a full path", key);
         else if (program[0] == '/' && strpbrk(program, "\\\"") == NULL)
-            examine_program(facts, program);
+            examine_program(boot, program);
     }
 }
 
-void gather_boot(struct facts *facts)
+void gather_boot(const struct facts *facts, struct examination_facts *found)
 {
+    struct boot_facts *boot = &found->boot;
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
 
     if (facts->arbiter.state == SOURCE_ANSWERS) {
-        examine_directory(facts, arbiter_path(ARBITER_PATH_DURABLE), true);
+        examine_directory(boot, arbiter_path(ARBITER_PATH_DURABLE), true);
         if (!facts->arbiter.has_data_dir)
-            examine_daemon(facts, "corosync-qnetd", "COROSYNC_QNETD_OPTIONS",
+            examine_daemon(facts, boot, "corosync-qnetd", "COROSYNC_QNETD_OPTIONS",
                            arbiter_path(ARBITER_PATH_LOCK));
     }
     if (facts->core.state != SOURCE_ANSWERS || geteuid() != 0)
         return;
     if (facts->device.state == SOURCE_ANSWERS) {
-        examine_daemon(facts, "corosync-qdevice", "COROSYNC_QDEVICE_OPTIONS", DEVICE_PID_FILE);
-        examine_directory(facts, Q_STATEDIR "/corosync-qdevice", true);
-        examine_heuristics(facts);
+        examine_daemon(facts, boot, "corosync-qdevice", "COROSYNC_QDEVICE_OPTIONS", DEVICE_PID_FILE);
+        examine_directory(boot, Q_STATEDIR "/corosync-qdevice", true);
+        examine_heuristics(facts, boot);
     }
-    examine_daemon(facts, "corosync", "COROSYNC_OPTIONS", CORE_PID_FILE);
-    examine_file(facts);
-    examine_key(facts);
+    examine_daemon(facts, boot, "corosync", "COROSYNC_OPTIONS", CORE_PID_FILE);
+    examine_file(facts, boot);
+    examine_key(facts, boot);
     if (own != NULL && facts->core.node_count > 1)
-        examine_ports(facts, own);
-    examine_names(facts);
+        examine_ports(facts, boot, own);
+    examine_names(facts, boot);
 }

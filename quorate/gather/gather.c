@@ -38,7 +38,11 @@
 /* After a problem, the examination is repeated sooner, so that a repair is noticed quickly. */
 #define EXAMINE_AGAIN_MS 10000
 
-typedef void gatherer(struct facts *facts);
+/* What one worker process runs. Exactly one of the two functions is set. */
+struct task {
+    void (*fast)(struct facts *facts);
+    slow_gatherer *slow;
+};
 
 /* ---- testing the connection to the arbiter ---- */
 
@@ -61,7 +65,7 @@ static enum q_err ask_time_and_refusal(const void *context, struct q_buf *out, s
     return err;
 }
 
-static void note_time_and_refusal(const struct connect_test_params *params, struct facts *facts)
+static void note_time_and_refusal(const struct connect_test_params *params, struct examination_facts *found)
 {
     struct ask_answer answer;
     struct q_buf out = {0};
@@ -71,22 +75,22 @@ static void note_time_and_refusal(const struct connect_test_params *params, stru
 
         memcpy(&answer, q_buf_bytes(&out), sizeof(answer));
         ahead_s = (answer.arbiter_ms - answer.after_ms) / 1000;
-        if (llabs(ahead_s) > llabs(facts->tested.ahead_s))
-            facts->tested.ahead_s = ahead_s;
+        if (llabs(ahead_s) > llabs(found->tested.ahead_s))
+            found->tested.ahead_s = ahead_s;
         if (answer.outcome == ASK_REFUSED) {
-            facts->connect_test.has_passed = false;
-            SAY(facts->connect_test.why, "%sThe arbiter says: %.512s.",
-                facts->connect_test.why[0] != '\0' ? " " : "", answer.reason);
+            found->connect_test.has_passed = false;
+            SAY(found->connect_test.why, "%sThe arbiter says: %.512s.",
+                found->connect_test.why[0] != '\0' ? " " : "", answer.reason);
         }
     }
     q_buf_fini(&out);
 }
 
-static void test_one_host(struct facts *facts)
+static void test_one_host(const struct facts *facts, struct examination_facts *found)
 {
     const struct config_file_facts *conf = facts_conf(facts);
     /* Copy the name, because the memory of `facts` is not mapped in a child process. */
-    const char *host = kept_text("%s", facts->connect_test.host);
+    const char *host = kept_text("%s", found->connect_test.host);
     const char *port_text = conf->value[CONF_DEVICE_PORT];
     struct certs_place place;
     struct connect_test_params params = {.place = &place,
@@ -100,26 +104,26 @@ static void test_one_host(struct facts *facts)
     uint64_t port = ARBITER_PORT_DEFAULT;
 
     if (port_text[0] != '\0' && !text_parse_number(port_text, 1, UINT16_MAX, &port)) {
-        SAY(facts->connect_test.why, "\"%s\" is not a port (1 to 65535).", port_text);
+        SAY(found->connect_test.why, "\"%s\" is not a port (1 to 65535).", port_text);
         return;
     }
     params.port = (uint16_t)port;
-    snprintf(facts->connect_test.why, sizeof(facts->connect_test.why),
+    snprintf(found->connect_test.why, sizeof(found->connect_test.why),
              "%s, port %u, does not answer at all: a firewall or the network drops what is sent there.", host,
              (unsigned)params.port);
-    facts->connect_test.obstacle = OBSTACLE_NETWORK;
+    found->connect_test.obstacle = OBSTACLE_NETWORK;
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
     err = connect_test_run(&params, &result, &why);
-    facts->connect_test.has_passed = err == Q_OK;
-    facts->connect_test.obstacle = result.obstacle;
-    facts->connect_test.why[0] = '\0';
+    found->connect_test.has_passed = err == Q_OK;
+    found->connect_test.obstacle = result.obstacle;
+    found->connect_test.why[0] = '\0';
     if (err != Q_OK)
-        SAY(facts->connect_test.why, "%s", why.text);
+        SAY(found->connect_test.why, "%s", why.text);
     if (result.arbiter_not_after != 0 &&
-        (facts->tested.not_after == 0 || result.arbiter_not_after < facts->tested.not_after))
-        facts->tested.not_after = result.arbiter_not_after;
+        (found->tested.not_after == 0 || result.arbiter_not_after < found->tested.not_after))
+        found->tested.not_after = result.arbiter_not_after;
     if (result.step >= CONNECT_TEST_HANDSHAKE && facts->is_thorough)
-        note_time_and_refusal(&params, facts);
+        note_time_and_refusal(&params, found);
 }
 
 /* ---- processes that cannot be killed ---- */
@@ -134,10 +138,10 @@ static void test_one_host(struct facts *facts)
  */
 static struct {
     pid_t pid; /* 0 if the slot is free */
-    gatherer *task;
+    struct task task;
 } stuck[16 * STUCK_MAX];
 
-static void kill_worker(pid_t pid, gatherer *task)
+static void kill_worker(pid_t pid, struct task task)
 {
     uint64_t end_ms = clock_monotonic_ms() + EXIT_MS;
 
@@ -157,14 +161,14 @@ static void kill_worker(pid_t pid, gatherer *task)
 }
 
 /* Reaps stuck processes that have exited. Returns true if `task` has too many left to start another. */
-static bool is_stuck(gatherer *task)
+static bool is_stuck(struct task task)
 {
     unsigned count = 0;
 
     for (size_t i = 0; i < ARRAY_COUNT(stuck); i++) {
         if (stuck[i].pid != 0 && waitpid(stuck[i].pid, NULL, WNOHANG) != 0)
             stuck[i].pid = 0;
-        count += stuck[i].pid != 0 && stuck[i].task == task;
+        count += stuck[i].pid != 0 && stuck[i].task.fast == task.fast && stuck[i].task.slow == task.slow;
     }
     return count >= STUCK_MAX;
 }
@@ -196,7 +200,7 @@ static pid_t fork_sharing(struct facts *facts)
 /* A set of gatherer processes. Each holds the write end of a pipe, so `all_ended` gets EOF when all exit. */
 struct workers {
     pid_t children[GATHERERS_MAX];
-    gatherer *tasks[GATHERERS_MAX];
+    struct task tasks[GATHERERS_MAX];
     size_t count, skipped;
     int all_ended;
 };
@@ -215,7 +219,7 @@ static bool finish(struct workers *workers, uint64_t end_ms)
 /*
  * Starts a process for each gatherer that is not stuck. On failure, kills those started, and returns false.
  */
-static bool start(struct workers *workers, gatherer *const gatherers[], size_t count, struct facts *facts)
+static bool start(struct workers *workers, const struct task tasks[], size_t count, struct facts *facts)
 {
     int ends[2];
 
@@ -226,9 +230,9 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
     for (size_t i = 0; i < count; i++) {
         pid_t child;
 
-        if (is_stuck(gatherers[i])) {
+        if (is_stuck(tasks[i])) {
             /* Report a timeout, because an empty report would mean that there is no resource manager. */
-            if (gatherers[i] == gather_recent_services)
+            if (tasks[i].fast == gather_recent_services)
                 SAY(facts->services.problem, SERVICES_PROBE_LATE);
             workers->skipped++;
             continue;
@@ -237,10 +241,13 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
         if (child < 0)
             break;
         if (child == 0) {
-            gatherers[i](facts);
+            if (tasks[i].fast != NULL)
+                tasks[i].fast(facts);
+            else
+                tasks[i].slow(facts, &facts->examination);
             _exit(0);
         }
-        workers->tasks[workers->count] = gatherers[i];
+        workers->tasks[workers->count] = tasks[i];
         workers->children[workers->count++] = child;
     }
     close(ends[1]);
@@ -249,6 +256,17 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
     (void)finish(workers, 0);
     *workers = (struct workers){.all_ended = -1};
     return false;
+}
+
+/* Starts slow gatherers as start() does. They fill in facts->examination, which is in shared memory. */
+static bool start_slow(struct workers *workers, slow_gatherer *const gatherers[], size_t count,
+                       const struct facts *facts)
+{
+    struct task tasks[GATHERERS_MAX] = {0};
+
+    for (size_t i = 0; i < count; i++)
+        tasks[i].slow = gatherers[i];
+    return start(workers, tasks, count, (struct facts *)(uintptr_t)facts);
 }
 
 /* ---- corosync ---- */
@@ -283,7 +301,7 @@ static void answer_for_ever(int channel)
 static void stop_core_caller(void)
 {
     if (core_caller.pid > 0)
-        kill_worker(core_caller.pid, gather_core);
+        kill_worker(core_caller.pid, (struct task){.fast = gather_core});
     close(core_caller.channel);
     core_caller.channel = -1;
     core_caller.pid = 0;
@@ -362,9 +380,9 @@ static void listen_again(struct facts *facts)
 /* ---- testing each address of the arbiter ---- */
 
 /* Tests each configured arbiter host in its own process, so that a silent host does not hide the others. */
-static bool test_each_host(struct facts *facts)
+static bool test_each_host(const struct facts *facts, struct examination_facts *found)
 {
-    char hosts[FACTS_TEXT_SIZE], *rest = hosts, *failures = facts->tested.failures;
+    char hosts[FACTS_TEXT_SIZE], *rest = hosts, *failures = found->tested.failures;
     struct connect_test_facts first = {0};
     struct workers workers;
 
@@ -372,29 +390,29 @@ static bool test_each_host(struct facts *facts)
         return true;
     memcpy(hosts, facts_conf(facts)->value[CONF_DEVICE_HOST], sizeof(hosts));
     for (const char *host; (host = strtok_r(rest, ", \t", &rest)) != NULL;) {
-        facts->connect_test = (struct connect_test_facts){0};
-        SAY(facts->connect_test.host, "%s", host);
-        if (!start(&workers, (gatherer *const[]){test_one_host}, 1, facts))
+        found->connect_test = (struct connect_test_facts){0};
+        SAY(found->connect_test.host, "%s", host);
+        if (!start_slow(&workers, (slow_gatherer *const[]){test_one_host}, 1, facts))
             return false;
         /* Wait longer if the device is connected, because silence then more likely means a busy machine. */
         finish(&workers,
                clock_monotonic_ms() + CONNECT_TEST_MS + (facts->device.connected ? facts->timeout_ms : 0));
-        if (facts->connect_test.why[0] != '\0')
+        if (found->connect_test.why[0] != '\0')
             words_add(failures, FACTS_WHY_SIZE, "%s%s: %s", failures[0] != '\0' ? " " : "", host,
-                      facts->connect_test.why);
+                      found->connect_test.why);
         if (first.host[0] == '\0')
-            first = facts->connect_test;
+            first = found->connect_test;
     }
-    facts->connect_test = first;
+    found->connect_test = first;
     return true;
 }
 
-/* The index in facts->tested.candidates of the address that the next child process contacts. */
+/* The index in tested.candidates of the address that the next child process contacts. */
 static size_t candidate_at;
 
-static void greet_candidate(struct facts *facts)
+static void greet_candidate(const struct facts *facts, struct examination_facts *found)
 {
-    struct candidate_facts *candidate = &facts->tested.candidates[candidate_at];
+    struct candidate_facts *candidate = &found->tested.candidates[candidate_at];
     const struct config_file_facts *conf = facts_conf(facts);
     int port = atoi(conf->value[CONF_DEVICE_PORT]);
     struct connect_test_params params = {.cluster_name = conf->value[CONF_CLUSTER_NAME],
@@ -410,11 +428,10 @@ static void greet_candidate(struct facts *facts)
 }
 
 /* Lists all addresses of all configured hosts. Returns how many. */
-static size_t list_candidates(struct facts *facts)
+static size_t list_candidates(const struct facts *facts, struct candidate_facts list[FACTS_CANDIDATES_MAX])
 {
     int version = atoi(settings_get(&facts->core.settings, "quorum.device.net.force_ip_version"));
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM}, *found;
-    struct candidate_facts *list = facts->tested.candidates;
     char hosts[FACTS_TEXT_SIZE], *rest = hosts;
     size_t count = 0;
 
@@ -435,16 +452,16 @@ static size_t list_candidates(struct facts *facts)
 }
 
 /* Contacts every address of the arbiter, to detect two different arbiters. The device uses only the first. */
-static void gather_candidates(struct facts *facts)
+static void gather_candidates(const struct facts *facts, struct examination_facts *found)
 {
     struct workers workers[FACTS_CANDIDATES_MAX];
-    size_t count = facts->device.connected ? list_candidates(facts) : 0;
+    size_t count = facts->device.connected ? list_candidates(facts, found->tested.candidates) : 0;
     uint64_t end_ms = clock_monotonic_ms() + GREETING_MS;
 
     if (count < 2)
         return;
     for (candidate_at = 0; candidate_at < count; candidate_at++)
-        (void)start(&workers[candidate_at], (gatherer *const[]){greet_candidate}, 1, facts);
+        (void)start_slow(&workers[candidate_at], (slow_gatherer *const[]){greet_candidate}, 1, facts);
     for (size_t i = 0; i < count; i++)
         finish(&workers[i], end_ms);
 }
@@ -455,12 +472,13 @@ static bool examine_thoroughly(struct facts *facts)
     struct workers workers;
     bool started;
 
-    if (!start(&workers, (gatherer *const[]){gather_route, gather_stores, gather_boot, gather_candidates}, 4,
-               facts))
+    if (!start_slow(&workers,
+                    (slow_gatherer *const[]){gather_route, gather_stores, gather_boot, gather_candidates}, 4,
+                    facts))
         return false;
-    started = test_each_host(facts);
+    started = test_each_host(facts, &facts->examination);
     listen_again(facts);
-    facts->examination_timed_out = !finish(&workers, end_ms);
+    facts->examination.timed_out = !finish(&workers, end_ms);
     return started;
 }
 
@@ -472,7 +490,8 @@ static bool examine_thoroughly(struct facts *facts)
  * and each call gets the latest results.
  */
 static struct {
-    struct facts *running, *latest;
+    struct facts *running;
+    struct examination_facts latest;
     struct workers workers;
     /* The start and the deadline of the running examination, or else of the latest one. */
     uint64_t began_ms, end_ms;
@@ -480,13 +499,12 @@ static struct {
 } examination;
 
 /* Tests a new connection while the device is connected. A disconnected device reports the reason itself. */
-static void test_connection(struct facts *facts)
+static void test_connection(const struct facts *facts, struct examination_facts *found)
 {
     if (!facts->device.connected)
         return;
-    (void)test_each_host(facts);
-    if (facts->proxmox.is_here)
-        gather_route(facts);
+    (void)test_each_host(facts, found);
+    gather_route(facts, found);
 }
 
 /*
@@ -510,34 +528,35 @@ static bool begin_examination(const struct facts *facts)
     copy_without_services(examination.running, facts);
     examination.began_ms = clock_monotonic_ms();
     examination.end_ms = examination.began_ms + 2 * CONNECT_TEST_MS + facts->timeout_ms;
-    return start(&examination.workers,
-                 (gatherer *const[]){gather_stores, gather_boot, test_connection, gather_candidates}, 4,
-                 examination.running);
+    return start_slow(
+        &examination.workers,
+        (slow_gatherer *const[]){gather_stores, gather_boot, test_connection, gather_candidates}, 4,
+        examination.running);
 }
 
 static void end_examination(void)
 {
     static const struct boot_facts none;
-    struct facts *found = examination.running;
+    struct examination_facts *found = &examination.running->examination;
     bool has_problem;
 
-    found->examination_timed_out = !finish(&examination.workers, examination.end_ms);
-    has_problem = found->examination_timed_out || memcmp(&found->boot, &none, sizeof(none)) != 0 ||
-                  found->tested.failures[0] != '\0' || facts_rival_arbiter(found, NULL) != NULL ||
-                  found->store.contents.problem[0] != '\0' ||
-                  found->arbiter.store.contents.problem[0] != '\0';
+    found->timed_out = !finish(&examination.workers, examination.end_ms);
+    found->lacked = facts_lacking(examination.running);
+    has_problem =
+        found->timed_out || memcmp(&found->boot, &none, sizeof(none)) != 0 ||
+        found->tested.failures[0] != '\0' || facts_rival_arbiter(examination.running, NULL) != NULL ||
+        found->node_store.contents.problem[0] != '\0' || found->arbiter_store.contents.problem[0] != '\0';
     examination.stale_ms = examination.began_ms + STALE_MS;
     examination.due_ms = examination.began_ms + (has_problem ? EXAMINE_AGAIN_MS : EXAMINE_MS);
-    if (examination.latest != NULL)
-        munmap(examination.latest, sizeof(*found));
-    examination.latest = found;
+    examination.latest = *found;
+    munmap(examination.running, sizeof(*examination.running));
     examination.running = NULL;
 }
 
 static bool examine(struct facts *facts)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    struct facts *latest;
+    struct examination_facts *latest = &examination.latest;
 
     if (examination.running != NULL &&
         (now_ms >= examination.end_ms ||
@@ -547,18 +566,12 @@ static bool examine(struct facts *facts)
         return false;
     if (examination.running != NULL && now_ms >= examination.stale_ms)
         end_examination();
-    latest = examination.latest;
     /* Once the device is disconnected, its own report replaces the older result of the connection test. */
-    if (!facts->device.connected)
+    if (!facts->device.connected) {
         latest->tested.failures[0] = '\0';
-    facts->examination_timed_out = latest->examination_timed_out;
-    facts->examination_lacked = facts_lacking(latest);
-    facts->boot = latest->boot;
-    facts->tested = latest->tested;
-    facts->store = latest->store;
-    facts->arbiter.store = latest->arbiter.store;
-    facts->arbiter.lacks_user = latest->arbiter.lacks_user;
-    memcpy(facts->arbiter.unreadable, latest->arbiter.unreadable, sizeof(facts->arbiter.unreadable));
+        latest->connect_test = (struct connect_test_facts){0};
+    }
+    facts->examination = *latest;
     return true;
 }
 
@@ -566,9 +579,10 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
 {
     static uint64_t stale_ms;
     bool is_repeated = clock_monotonic_ms() < stale_ms;
-    gatherer *const gatherers[] = {gather_device, gather_files,
-                                   is_repeated ? gather_recent_services : gather_services,
-                                   gather_certificate};
+    const struct task tasks[] = {{.fast = gather_device},
+                                 {.fast = gather_files},
+                                 {.fast = is_repeated ? gather_recent_services : gather_services},
+                                 {.fast = gather_certificate}};
     /*
      * The certificates are cached for CERTIFICATE_S, because reading them takes longer than everything else.
      */
@@ -576,7 +590,7 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
     static int64_t certificate_read;
 
     uint64_t end_ms = clock_monotonic_ms() + timeout_ms;
-    size_t count = ARRAY_COUNT(gatherers);
+    size_t count = ARRAY_COUNT(tasks);
     struct facts *facts = share_facts();
     struct workers workers;
     bool started;
@@ -594,7 +608,7 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
         count--;
     else
         certificate_read = facts->now;
-    started = ask_core() && start(&workers, gatherers, count, facts);
+    started = ask_core() && start(&workers, tasks, count, facts);
     if (started) {
         if (depth > GATHER_NODE)
             gather_arbiter(facts);

@@ -77,11 +77,8 @@ void gather_core(struct facts *facts);
 void gather_device(struct facts *facts);
 void gather_files(struct facts *facts);
 void gather_certificate(struct facts *facts);
-void gather_stores(struct facts *facts); /* needs the facts of corosync, files and arbiter */
 void gather_services(struct facts *facts);
 void gather_recent_services(struct facts *facts); /* reuses a recent answer of the probe */
-void gather_boot(struct facts *facts);            /* needs the facts of the daemons and files */
-void gather_route(struct facts *facts);
 void gather_silenced(struct facts *facts);
 /* Reads the event log. Call it in the main process, once the facts of corosync are known. */
 void gather_history(struct facts *facts);
@@ -91,13 +88,20 @@ void gather_arbiter(struct facts *facts);
 void gather_arbiter_history(struct facts *facts);
 
 /*
+ * A gatherer that can take seconds. It runs after those above, and may read their facts. It can write only to
+ * `found`, because it may run in the background on a copy of the facts, of which nothing else is kept.
+ */
+typedef void slow_gatherer(const struct facts *facts, struct examination_facts *found);
+slow_gatherer gather_stores, gather_boot, gather_route;
+
+/*
  * Renews the probe's forecast of which services could fail over. It does nothing below GATHER_HOST. At that
  * depth it waits for the result only if `may_wait` is set; at greater depths it waits even without that.
  */
 void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait);
 
-/* On Proxmox VE, sets facts->tested.guest if the arbiter `host` has the MAC address of one of the guests. */
-void gather_arbiter_guest(const char *host, struct facts *facts);
+/* On Proxmox VE, sets *guest if the arbiter `host` has the MAC address of one of the guests. */
+void gather_arbiter_guest(const char *host, const struct facts *facts, struct guest_facts *guest);
 
 /* Returns the directory that has a file for each silenced check, in a static buffer. */
 const char *gather_silenced_directory(void);

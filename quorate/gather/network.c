@@ -80,18 +80,18 @@ static bool own_address_towards(const struct addrinfo *to, char address[NI_MAXHO
     return found;
 }
 
-void gather_route(struct facts *facts)
+void gather_route(const struct facts *facts, struct examination_facts *found)
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_DGRAM}, *found;
+    struct addrinfo hints = {.ai_socktype = SOCK_DGRAM}, *addresses;
     char host[FACTS_TEXT_SIZE], address[NI_MAXHOST];
 
     facts_arbiter_host(facts, host);
-    if (host[0] == '\0' || getaddrinfo(host, "5403", &hints, &found) != 0)
+    if (host[0] == '\0' || getaddrinfo(host, "5403", &hints, &addresses) != 0)
         return;
-    if (own_address_towards(found, address))
-        find_interface(address, facts->arbiter_interface);
-    freeaddrinfo(found);
-    gather_arbiter_guest(host, facts);
+    if (own_address_towards(addresses, address))
+        find_interface(address, found->arbiter_interface);
+    freeaddrinfo(addresses);
+    gather_arbiter_guest(host, facts, &found->tested.guest);
 }
 
 /* ---- an arbiter in a guest ---- */
@@ -150,10 +150,9 @@ static bool guest_has_mac(const char *path, const char *mac)
     return found;
 }
 
-void gather_arbiter_guest(const char *host, struct facts *facts)
+void gather_arbiter_guest(const char *host, const struct facts *facts, struct guest_facts *guest)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_DGRAM}, *found;
-    struct guest_facts *guest = &facts->tested.guest;
     glob_t files = {0};
     char mac[MAC_SIZE];
 

@@ -172,7 +172,7 @@ static bool needs_unit_user(const struct arbiter_facts *arbiter, const struct pa
     return user != NULL ? st.st_uid == user->pw_uid : arbiter->unit.known && getpwuid(st.st_uid) == NULL;
 }
 
-static void note_if_unreadable(const char *path, const struct passwd *user, struct arbiter_facts *arbiter)
+static void note_if_unreadable(const char *path, const struct passwd *user, struct access_facts *found)
 {
     struct stat st;
     mode_t bit;
@@ -183,10 +183,10 @@ static void note_if_unreadable(const char *path, const struct passwd *user, stru
     if (st.st_uid != user->pw_uid)
         bit >>= st.st_gid == user->pw_gid ? 3 : 6;
     if ((st.st_mode & bit) == 0)
-        SAY(arbiter->unreadable, " %s", path);
+        SAY(found->unreadable, " %s", path);
 }
 
-static void find_unreadable(const char *dir, struct arbiter_facts *arbiter)
+static void find_unreadable(const char *dir, const struct arbiter_facts *arbiter, struct access_facts *found)
 {
     static const char *const needed[] = {"",           "key4.db",    "cert9.db", CERTS_PEM_SERVER,
                                          CERTS_PEM_CA, CERTS_REVOKED};
@@ -195,16 +195,16 @@ static void find_unreadable(const char *dir, struct arbiter_facts *arbiter)
 
     if (!needs_unit_user(arbiter, user))
         return;
-    arbiter->lacks_user = user == NULL;
+    found->lacks_user = user == NULL;
     for (const char *slash = dir; user != NULL && (slash = strchr(slash + 1, '/')) != NULL;) {
         snprintf(path, sizeof(path), "%.*s", (int)(slash - dir), dir);
-        note_if_unreadable(path, user, arbiter);
+        note_if_unreadable(path, user, found);
     }
     for (size_t i = 0; user != NULL && i < ARRAY_COUNT(needed); i++)
-        note_if_unreadable(certs_path(dir, needed[i], path), user, arbiter);
+        note_if_unreadable(certs_path(dir, needed[i], path), user, found);
 }
 
-void gather_stores(struct facts *facts)
+void gather_stores(const struct facts *facts, struct examination_facts *found)
 {
     /* Copy the values, because the memory of `facts` is not mapped in a child process. */
     const struct config_file_facts conf = *facts_conf(facts);
@@ -218,14 +218,14 @@ void gather_stores(struct facts *facts)
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &node.place);
     certs_place_choose(facts->arbiter.has_data_dir, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &arbiter.place);
     if (facts_device_is_configured(facts) && !facts_tls_is_off(facts) && !gather_device_has_own_store())
-        examine(&node, &facts->store);
+        examine(&node, &found->node_store);
     /* If the PEM store has been deleted, only the running arbiter can tell us that it should exist. */
     if (!facts->arbiter.is_set_up && strcmp(facts->arbiter.certificate_directory, CERTS_ARBITER_PEM) == 0)
         certs_place_choose(true, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &arbiter.place);
     if (facts->arbiter.is_set_up || is_stopped_arbiter ||
         strcmp(facts->arbiter.certificate_directory, arbiter.place.dir) == 0) {
-        examine(&arbiter, &facts->arbiter.store);
-        find_unreadable(arbiter.place.dir, &facts->arbiter);
+        examine(&arbiter, &found->arbiter_store);
+        find_unreadable(arbiter.place.dir, &facts->arbiter, &found->arbiter_access);
     }
 }
 

@@ -95,15 +95,15 @@ struct field {
                      FIELD("n2." #member, facts.core.nodes[1].member), \
                      FIELD("n3." #member, facts.core.nodes[2].member)
 #define LINK(member) NODE(links[0].member), NODE(links[1].member)
-#define BOOT(problem) FIELD(#problem, facts.boot.found[problem][0].evidence), \
-                      FIELD(#problem ".subject", facts.boot.found[problem][0].subject)
+#define BOOT(problem) FIELD(#problem, facts.examination.boot.found[problem][0].evidence), \
+                      FIELD(#problem ".subject", facts.examination.boot.found[problem][0].subject)
+#define STORE(member) FACT(examination.node_store.member), FACT(examination.arbiter_store.member)
 #define RESTORE(member) FIELD("restore." #member, restore.member)
 
 /* Add a field of facts.h when a case needs it. */
 static const struct field fields[] = {
     FACT(host), FACT(core_is_manual), FACT(key_is_public), FACT(without_real_time), FACT(clock_is_free),
-    FACT(without_locked_memory), FACT(arbiter_interface), FACT(examination_timed_out),
-    FACT(silenced_count), FACT(pacemaker_is_manual),
+    FACT(without_locked_memory), FACT(silenced_count), FACT(pacemaker_is_manual),
 
     FACT(core.quorate), FACT(core.quorum), FACT(core.expected_votes), FACT(core.waits_for_all),
     FACT(core.counts_votes), FACT(core.auto_tie_breaker), FACT(core.two_node), FACT(core.loopback_name),
@@ -125,16 +125,11 @@ static const struct field fields[] = {
     FACT(device.weights.count),
     FACT(device_unit.starts_at_boot),
 
-    FACT(certificate.not_before), FACT(certificate.not_after), FACT(store.exposed),
-    FACT(store.contents.problem), FACT(store.contents.ca_not_after), FACT(tested.failures),
-    FACT(tested.ahead_s), FACT(store.contents.is_unsuitable),
+    FACT(certificate.not_before), FACT(certificate.not_after),
 
     FACT(arbiter.is_ours), FACT(arbiter.was_stopped), FACT(arbiter.address), FACT(arbiter.port),
-    FACT(arbiter.state), FACT(arbiter.has_data_dir), FACT(arbiter.lacks_user), FACT(arbiter.unreadable),
-    FACT(arbiter.not_after), FACT(arbiter.unit.starts_at_boot), FACT(arbiter.etcd_problem),
-    FACT(arbiter.group_warning), FACT(arbiter.store.contents.problem), FACT(arbiter.store.contents.not_after),
-    FACT(arbiter.store.contents.ca_not_after), FACT(arbiter.store.contents.is_in_rollover),
-    FACT(arbiter.store.contents.is_unsuitable),
+    FACT(arbiter.state), FACT(arbiter.has_data_dir), FACT(arbiter.not_after),
+    FACT(arbiter.unit.starts_at_boot), FACT(arbiter.etcd_problem), FACT(arbiter.group_warning),
 
     FACT(core.settings.is_complete),
     FACT(change.state), FACT(change.is_running), FACT(change.command), FACT(change.detail),
@@ -142,11 +137,18 @@ static const struct field fields[] = {
 
     FACT(proxmox.is_here), FACT(proxmox.files_differ), FACT(proxmox.shared_version), FACT(proxmox.spaced_key),
     FACT(proxmox.locked_s), FACT(proxmox.device_stops_early),
-    FACT(tested.guest.host), FACT(tested.guest.name),
+
+    FACT(examination.timed_out), FACT(examination.arbiter_interface),
+    FACT(examination.arbiter_access.lacks_user), FACT(examination.arbiter_access.unreadable),
+    STORE(exposed), STORE(contents.problem), STORE(contents.not_after), STORE(contents.ca_not_after),
+    STORE(contents.is_in_rollover), STORE(contents.is_unsuitable),
+    FACT(examination.tested.failures), FACT(examination.tested.ahead_s),
+    FACT(examination.tested.guest.host), FACT(examination.tested.guest.name),
 
     BOOT(BOOT_FILE_INVALID), BOOT(BOOT_KEY_MISSING), BOOT(BOOT_KEY_CHANGED), BOOT(BOOT_NAME), BOOT(BOOT_PORT),
     BOOT(BOOT_DIRECTORY), BOOT(BOOT_HEURISTIC), BOOT(BOOT_PROGRAM), BOOT(BOOT_MASKED), BOOT(BOOT_OPTIONS),
-    FACT(boot.found[BOOT_DIRECTORY][1].subject), FACT(boot.found[BOOT_DIRECTORY][1].evidence),
+    FACT(examination.boot.found[BOOT_DIRECTORY][1].subject),
+    FACT(examination.boot.found[BOOT_DIRECTORY][1].evidence),
 
     RESTORE(ca), RESTORE(has_newer_records), RESTORE(has_expired), RESTORE(has_data_dir), RESTORE(has_unit),
     FIELD("restore.options_now", options_now), FIELD("restore.options_then", options_then),
@@ -323,7 +325,7 @@ static void add_device(const char *algorithm)
                                          .address = "192.0.2.9:5403"};
     facts.device_unit = (struct unit_facts){.known = true, .starts_at_boot = true};
     facts.certificate = (struct certificate_facts){true, NOW - 100 * DAY_S, NOW + 400 * DAY_S};
-    SET(facts.store.directory, "/etc/corosync/qdevice/net/nssdb");
+    SET(facts.examination.node_store.directory, "/etc/corosync/qdevice/net/nssdb");
     for (struct node_facts *node = facts.core.nodes; node->id != 0; node++)
         node->has_device = node->has_registered_device = node->has_device_vote = true;
 }
@@ -408,14 +410,14 @@ static void on_test(char *rest)
     char line[FIELDS_SIZE];
 
     SET(line, "obstacle=%s", word(&rest));
-    facts.connect_test.obstacle = obstacle_in_fields(line);
-    SET(facts.connect_test.why, "%s", rest);
+    facts.examination.connect_test.obstacle = obstacle_in_fields(line);
+    SET(facts.examination.connect_test.why, "%s", rest);
 }
 
 static void on_candidate(char *rest)
 {
     static size_t count;
-    struct candidate_facts *candidate = &facts.tested.candidates[count++];
+    struct candidate_facts *candidate = &facts.examination.tested.candidates[count++];
 
     SET(candidate->address, "%s", word(&rest));
     candidate->has_arbiter = rest[0] != '\0';
@@ -570,8 +572,8 @@ static void on_arbiter(char *rest)
                                            .is_set_up = true,
                                            .is_ours = true,
                                            .unit = {.known = true, .starts_at_boot = true},
-                                           .store.directory = "/etc/corosync/qnetd/nssdb",
                                            .clusters = clusters};
+    SET(facts.examination.arbiter_store.directory, "/etc/corosync/qnetd/nssdb");
 }
 
 static void on_cluster(char *rest)

@@ -237,8 +237,8 @@ static enum q_err put_plan(enum conf_action action, const struct q_buf *old, con
     for (int key = 0; key < CONF_KEY_COUNT; key++)
         SAY(conf.value[key], "%s", settings_get(&settings, conf_key_names[key]));
     if (edit->changes.size > 0 || plan_changes_config(&facts, &conf)) {
-        if (pending_check(&facts, edit, facts.boot.found[BOOT_KEY_CHANGED][0].evidence[0] != '\0', why) !=
-            Q_OK)
+        if (pending_check(&facts, edit, facts.examination.boot.found[BOOT_KEY_CHANGED][0].evidence[0] != '\0',
+                          why) != Q_OK)
             return Q_ERR_INVALID;
         is_risky = pending_put(&facts, old, edit, &out);
     }

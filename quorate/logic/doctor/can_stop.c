@@ -137,7 +137,7 @@ static const char *find_risk_of_return(const struct facts *facts, const struct n
     if (settings_differ(facts, &difference))
         return "this node would come back with other settings";
     for (int i = 0; i < BOOT_PROBLEM_COUNT; i++) {
-        if (facts->boot.found[i][0].evidence[0] != '\0')
+        if (facts->examination.boot.found[i][0].evidence[0] != '\0')
             return "this node may not come back as it is now";
     }
     return NULL;

@@ -10,18 +10,18 @@
 
 bool check_node_store(const struct facts *facts, struct finding *f)
 {
-    if (facts->store.contents.problem[0] == '\0' || !facts_device_is_configured(facts))
+    if (facts->examination.node_store.contents.problem[0] == '\0' || !facts_device_is_configured(facts))
         return false;
-    SAY(f->subject.name, "%s", facts->store.directory);
-    SAY(f->what, "This node has no usable certificate in %s.", facts->store.directory);
-    SAY(f->evidence, "%s", facts->store.contents.problem);
+    SAY(f->subject.name, "%s", facts->examination.node_store.directory);
+    SAY(f->what, "This node has no usable certificate in %s.", facts->examination.node_store.directory);
+    SAY(f->evidence, "%s", facts->examination.node_store.contents.problem);
     say_how_to_enrol(facts, f);
     return true;
 }
 
 bool check_arbiter_store(const struct facts *facts, struct finding *f)
 {
-    const struct store_facts *store = &facts->arbiter.store;
+    const struct store_facts *store = &facts->examination.arbiter_store;
 
     if (store->contents.problem[0] == '\0')
         return false;
@@ -45,32 +45,33 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
 
 bool check_arbiter_access(const struct facts *facts, struct finding *f)
 {
-    const struct arbiter_facts *arbiter = &facts->arbiter;
-    size_t first_length = strcspn(arbiter->unreadable + 1, " ");
+    const struct access_facts *access = &facts->examination.arbiter_access;
+    const struct store_facts *store = &facts->examination.arbiter_store;
+    size_t first_length = strcspn(access->unreadable + 1, " ");
     char above[FACTS_TEXT_SIZE] = "";
 
-    if (arbiter->lacks_user)
+    if (access->lacks_user)
         SAY(f->what, "The arbiter's user, coroqnetd, does not exist.");
-    else if (arbiter->unreadable[0] != '\0')
-        SAY(f->what, "The arbiter's user, coroqnetd, cannot read%s.", arbiter->unreadable);
+    else if (access->unreadable[0] != '\0')
+        SAY(f->what, "The arbiter's user, coroqnetd, cannot read%s.", access->unreadable);
     else
         return false;
     /* If a parent of the store is inaccessible, it comes first in the list. Add a command to fix it too. */
-    if (!arbiter->lacks_user && first_length < strlen(arbiter->store.directory))
-        SAY(above, " && chmod a+x %.*s", (int)first_length, arbiter->unreadable + 1);
+    if (!access->lacks_user && first_length < strlen(store->directory))
+        SAY(above, " && chmod a+x %.*s", (int)first_length, access->unreadable + 1);
     remedy_add(f, "Run `%schgrp -R coroqnetd %s && chmod -R g+rX %s%s`.",
-               arbiter->lacks_user ? "systemd-sysusers && " : "", arbiter->store.directory,
-               arbiter->store.directory, above);
+               access->lacks_user ? "systemd-sysusers && " : "", store->directory, store->directory, above);
     return true;
 }
 
 bool check_private_keys(const struct facts *facts, struct finding *f)
 {
-    if (facts->store.exposed[0] == '\0' && facts->arbiter.store.exposed[0] == '\0')
+    if (facts->examination.node_store.exposed[0] == '\0' &&
+        facts->examination.arbiter_store.exposed[0] == '\0')
         return false;
     SAY(f->what, "Every user of this machine can read or replace the private key of a certificate.");
     remedy_add(f, "Run `chmod o=%s%s`. If this machine has other users, replace the key too.",
-               facts->store.exposed, facts->arbiter.store.exposed);
+               facts->examination.node_store.exposed, facts->examination.arbiter_store.exposed);
     return true;
 }
 
@@ -87,19 +88,19 @@ static bool say_expiry(const struct facts *facts, const char *what, int64_t not_
 
 bool check_arbiter_expiry(const struct facts *facts, struct finding *f)
 {
-    const struct store_contents *own = &facts->arbiter.store.contents;
+    const struct store_contents *own = &facts->examination.arbiter_store.contents;
 
     return say_expiry(facts, "The arbiter's CA", own->ca_not_after,
                       own->is_in_rollover ? "--roll-over finish" : "--roll-over begin", f) ||
-           say_expiry(facts, "A CA that this node trusts", facts->store.contents.ca_not_after,
-                      "--roll-over begin", f) ||
+           say_expiry(facts, "A CA that this node trusts",
+                      facts->examination.node_store.contents.ca_not_after, "--roll-over begin", f) ||
            say_expiry(facts, "The arbiter's certificate", own->not_after, "--renew", f) ||
-           say_expiry(facts, "The arbiter's certificate", facts->tested.not_after, "--renew", f);
+           say_expiry(facts, "The arbiter's certificate", facts->examination.tested.not_after, "--renew", f);
 }
 
 bool check_rollover(const struct facts *facts, struct finding *f)
 {
-    if (!facts->arbiter.store.contents.is_in_rollover)
+    if (!facts->examination.arbiter_store.contents.is_in_rollover)
         return false;
     SAY(f->what, "A CA rollover is in progress.");
     remedy_add(f, "Run `corosync-qnetd-certutil --roll-over finish`. If some nodes still have to renew their "
@@ -114,11 +115,12 @@ bool check_rollover(const struct facts *facts, struct finding *f)
 bool check_other_certificate(const struct facts *facts, struct finding *f)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;
+    const struct store_facts *store = &facts->examination.arbiter_store;
 
-    if (arbiter->not_after == 0 || arbiter->store.contents.not_after == 0 ||
-        arbiter->not_after == arbiter->store.contents.not_after)
+    if (arbiter->not_after == 0 || store->contents.not_after == 0 ||
+        arbiter->not_after == store->contents.not_after)
         return false;
-    SAY(f->what, "The running arbiter does not use the certificate in %s.", arbiter->store.directory);
+    SAY(f->what, "The running arbiter does not use the certificate in %s.", store->directory);
     remedy_add(f, "It loads a new one within seconds. If this persists, check its -S options and its log.");
     return true;
 }
@@ -135,23 +137,24 @@ bool check_tls_off(const struct facts *facts, struct finding *f)
 
 bool check_test_connection(const struct facts *facts, struct finding *f)
 {
-    if (facts->tested.failures[0] == '\0')
+    if (facts->examination.tested.failures[0] == '\0')
         return false;
     SAY(f->what,
         "A test connection to the arbiter fails, so corosync-qdevice may not be able to connect next time.");
-    SAY(f->evidence, "%s", facts->tested.failures);
+    SAY(f->evidence, "%s", facts->examination.tested.failures);
     remedy_add(f, "Check host and port in corosync.conf, and run `quorate doctor` on the arbiter's host.");
     return true;
 }
 
 bool check_clock_offset(const struct facts *facts, struct finding *f)
 {
-    long long offset_s = llabs(facts->tested.ahead_s);
+    long long offset_s = llabs(facts->examination.tested.ahead_s);
 
     if (offset_s <= CLOCK_OFFSET_MAX_S)
         return false;
     SAY(f->what, "This node's clock is %s %s the arbiter's, so certificates expire at the wrong time.",
-        text_duration((uint64_t)offset_s).text, facts->tested.ahead_s > 0 ? "behind" : "ahead of");
+        text_duration((uint64_t)offset_s).text,
+        facts->examination.tested.ahead_s > 0 ? "behind" : "ahead of");
     remedy_add(f, "Correct the clock that is wrong, and run a time service such as chrony on both hosts.");
     return true;
 }

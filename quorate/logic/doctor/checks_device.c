@@ -40,7 +40,7 @@ static bool has_expired(const struct facts *facts)
 
 void say_how_to_enrol(const struct facts *facts, struct finding *f)
 {
-    bool is_unsuitable = facts->store.contents.is_unsuitable;
+    bool is_unsuitable = facts->examination.node_store.contents.is_unsuitable;
     char host[FACTS_TEXT_SIZE];
 
     facts_arbiter_host(facts, host);
@@ -156,7 +156,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_REFUSED:
         SAY(f->what, "This node and its arbiter, %s, do not accept each other's certificates.", arbiter);
-        if (!facts->store.contents.is_unsuitable)
+        if (!facts->examination.node_store.contents.is_unsuitable)
             remedy_add(f, "If the clocks of both are right, this node needs a new certificate.");
         say_how_to_enrol(facts, f);
         break;
@@ -168,7 +168,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_UNKNOWN:
         SAY(f->what, "This node is not connected to its arbiter, %s.", arbiter);
-        if (facts->connect_test.why[0] == '\0')
+        if (facts->examination.connect_test.why[0] == '\0')
             remedy_add(f, "Run `quorate doctor`, which tests each step of the connection.");
         else
             remedy_add(f, "Run `journalctl -u corosync-qdevice -n 30` to see why.");
@@ -183,11 +183,11 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
 static void say_why_not_connected(const struct facts *facts, struct finding *f)
 {
     enum obstacle obstacle = facts_obstacle(facts);
-    const struct store_contents *store = &facts->store.contents;
+    const struct store_contents *store = &facts->examination.node_store.contents;
     bool is_about_certificates = obstacle == OBSTACLE_NO_CERTIFICATE || obstacle == OBSTACLE_REFUSED;
 
     SAY(f->evidence, "%s",
-        is_about_certificates && store->is_unsuitable ? store->problem : facts->connect_test.why);
+        is_about_certificates && store->is_unsuitable ? store->problem : facts->examination.connect_test.why);
 }
 
 /* Returns whether upstream's device exits on this obstacle, so that starting it again would not help. */

@@ -264,7 +264,7 @@ bool check_host_name(const struct facts *facts, struct finding *f)
 
 bool check_examination(const struct facts *facts, struct finding *f)
 {
-    if (!facts->examination_timed_out && !facts->files_timed_out)
+    if (!facts->examination.timed_out && !facts->files_timed_out)
         return false;
     SAY(f->what, "It is unknown whether this machine would come back from a reboot: its files or names could "
                  "not be checked in time.");
@@ -315,7 +315,7 @@ static const struct {
 
 bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t index, struct finding *f)
 {
-    const struct boot_finding *found = &facts->boot.found[problem][index];
+    const struct boot_finding *found = &facts->examination.boot.found[problem][index];
 
     if (found->evidence[0] == '\0')
         return false;

@@ -170,7 +170,7 @@ bool check_arbiter_network(const struct facts *facts, struct finding *f)
 {
     const struct interface_facts *only = only_interface(&facts->core);
 
-    if (only == NULL || strcmp(only->name, facts->arbiter_interface) != 0)
+    if (only == NULL || strcmp(only->name, facts->examination.arbiter_interface) != 0)
         return false;
     SAY(f->what,
         "This node reaches the arbiter over the cluster's only network, %s: when that fails, the arbiter "

@@ -64,7 +64,7 @@ bool check_proxmox_order(const struct facts *facts, struct finding *f)
 
 bool check_arbiter_in_guest(const struct facts *facts, struct finding *f)
 {
-    const struct guest_facts *guest = &facts->tested.guest;
+    const struct guest_facts *guest = &facts->examination.tested.guest;
     char host[FACTS_TEXT_SIZE];
 
     facts_arbiter_host(facts, host);

@@ -687,7 +687,7 @@ static enum absence find_absence(const struct facts *facts, const struct finding
     if (check.subject == SUBJECT_NODE)
         f.subject.node = facts_find_node(&facts->core, subject);
     if ((needs & NEEDS_EXAMINATION) != 0)
-        lacking |= facts->examination_lacked;
+        lacking |= facts->examination.lacked;
     if (findings->has_failed || (needs & lacking) != 0 || is_explained(&check, &f.subject, findings) ||
         find_explanation(name, findings) != NULL)
         return ABSENCE_UNKNOWN;

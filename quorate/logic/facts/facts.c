@@ -118,15 +118,17 @@ enum obstacle facts_obstacle(const struct facts *facts)
     enum obstacle reported = obstacle_in_fields(facts->device.cause.line);
 
     /* A test connection sends no node ID, so only the device can know of a duplicate. */
-    if (facts->connect_test.has_passed)
+    if (facts->examination.connect_test.has_passed)
         return reported == OBSTACLE_DUPLICATE ? reported : OBSTACLE_SETTINGS;
     /*
      * If the device is not running, rely on the check of the store. The device reports nothing then, and only
      * the doctor makes a test connection.
      */
-    if (facts->device.state == SOURCE_ABSENT && facts->store.contents.problem[0] != '\0')
+    if (facts->device.state == SOURCE_ABSENT && facts->examination.node_store.contents.problem[0] != '\0')
         return OBSTACLE_NO_CERTIFICATE;
-    return facts->connect_test.obstacle != OBSTACLE_UNKNOWN ? facts->connect_test.obstacle : reported;
+    return facts->examination.connect_test.obstacle != OBSTACLE_UNKNOWN
+               ? facts->examination.connect_test.obstacle
+               : reported;
 }
 
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE])
@@ -234,7 +236,7 @@ bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts 
 const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
                                                   const struct candidate_facts **first)
 {
-    const struct candidate_facts *list = facts->tested.candidates, *known = NULL;
+    const struct candidate_facts *list = facts->examination.tested.candidates, *known = NULL;
 
     for (const struct candidate_facts *one = list; one < list + FACTS_CANDIDATES_MAX; one++) {
         if (!one->has_arbiter)
@@ -431,7 +433,7 @@ unsigned facts_lacking(const struct facts *facts)
         return ~0U;
     if (facts_is_arbiter(facts) && facts->arbiter.state != SOURCE_ANSWERS)
         lacking |= NEEDS_ARBITER;
-    if (facts->examination_timed_out)
+    if (facts->examination.timed_out)
         lacking |= NEEDS_EXAMINATION;
     return lacking;
 }

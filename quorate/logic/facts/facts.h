@@ -299,6 +299,13 @@ struct store_facts {
     struct store_contents contents;
 };
 
+/* What keeps the arbiter's user, coroqnetd, from reading its certificates. */
+struct access_facts {
+    bool lacks_user; /* the user does not exist */
+    /* The paths that the user cannot read, each preceded by a space. */
+    char unreadable[FACTS_WHY_SIZE];
+};
+
 /* The validity period of this node's certificate, or of the local arbiter's. */
 struct certificate_facts {
     bool known;
@@ -373,12 +380,8 @@ struct arbiter_facts {
     /* The address on which our arbiter listens, or "" for all addresses. */
     char address[FACTS_TEXT_SIZE];
     uint32_t port;
-    bool lacks_user; /* the user coroqnetd does not exist */
-    /* The paths that coroqnetd cannot read, each preceded by a space. */
-    char unreadable[FACTS_WHY_SIZE];
     int64_t not_after; /* when the running arbiter's certificate expires */
     struct unit_facts unit;
-    struct store_facts store;
     char etcd_problem[FACTS_WHY_SIZE];  /* why the arbiter cannot use its etcd, or "" */
     char group_warning[FACTS_WHY_SIZE]; /* what is wrong with its group's other arbiters, or "" */
     bool is_ours;                       /* false for upstream's arbiter */
@@ -461,6 +464,22 @@ struct boot_facts {
     } found[BOOT_PROBLEM_COUNT][BOOT_SUBJECTS_MAX];
 };
 
+/*
+ * The facts that can take seconds to gather. Commands that keep running renew them in the background, so they
+ * can be two minutes old.
+ */
+struct examination_facts {
+    bool timed_out;  /* the examination has not finished, so it may have missed problems */
+    unsigned lacked; /* facts_lacking() at the time of the examination */
+    struct connect_test_facts connect_test; /* the test connection to the first arbiter host */
+    struct tested_facts tested;
+    /* The interface through which this node reaches its arbiter, or "" if that is unknown. */
+    char arbiter_interface[16];
+    struct store_facts node_store, arbiter_store;
+    struct access_facts arbiter_access;
+    struct boot_facts boot;
+};
+
 struct history;         /* events.h */
 struct service_history; /* service_history.h */
 
@@ -479,9 +498,6 @@ struct facts {
     struct notify_facts notify;
     struct services_report services;
     struct proxmox_facts proxmox;
-    struct connect_test_facts connect_test; /* the test connection to the first arbiter host */
-    struct tested_facts tested;
-    struct store_facts store;
     struct certificate_facts certificate;
     struct certificate_facts arbiter_certificate;
     struct arbiter_facts arbiter;
@@ -492,14 +508,9 @@ struct facts {
     bool without_real_time;        /* corosync runs, at an ordinary priority */
     bool without_locked_memory;    /* corosync runs, and its memory may be swapped out */
     bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
-    /* The interface through which this node reaches its arbiter, or "" if that is unknown. */
-    char arbiter_interface[16];
     struct settings_facts file_settings;
-    struct boot_facts boot;
+    struct examination_facts examination;
     bool is_thorough; /* the facts are gathered for `quorate doctor` */
-    /* The slow checks of the certificate stores and of `boot` timed out, so they may have missed problems. */
-    bool examination_timed_out;
-    unsigned examination_lacked; /* facts_lacking() at the time of those slow checks */
     bool files_timed_out;
     const struct history *history; /* NULL if unknown */
     /* The events from the local arbiter's decision log. It is NULL except in `quorate serve`. */

@@ -135,7 +135,7 @@ TEST(can_stop_says_unknown_when_information_is_missing)
     assert_can_stop(3, CAN_STOP_UNKNOWN);
 
     given("{}");
-    SAY(facts.boot.found[BOOT_KEY_MISSING][0].evidence, "authkey");
+    SAY(facts.examination.boot.found[BOOT_KEY_MISSING][0].evidence, "authkey");
     assert_can_stop(1, CAN_STOP_UNKNOWN);
     assert_can_stop(2, CAN_STOP_YES);
     facts.services.is_cached = true;

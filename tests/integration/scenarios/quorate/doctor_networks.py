@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from lab import pacemaker
+from lab import admin, pacemaker
 from lab.cpg import Groups
 from lab.doctor import findings, follow, healthy_cluster, own_etc, wait_first, wait_gone, wait_names
 from lab.wait import pause_ms, wait_for
@@ -133,6 +133,7 @@ def test_doctor_arbiter_network__reports_that_ring_and_arbiter_share_a_network(l
     cluster.start()
     cluster.wait_all()
     wait_first(cluster.nodes[1], "arbiter_network", "the cluster's only network, arb")
+    admin.quorate(cluster.nodes[1], "--format=json", status=None, says=['"arbiter_network"'])
 
 
 @pytest.mark.mixes(*ANY_MIX)
