@@ -71,12 +71,16 @@ def _all_cases():
     return "".join(path.read_text(encoding="utf-8") for path in _FILES)
 
 
+def _rows():
+    """The rows of the table of checks, as C source."""
+    source = (SRC / "quorate/logic/doctor/findings.c").read_text(encoding="utf-8")
+    return re.search(r"(?s)\bchecks\[\] = \{(.*?)\n\};", source)[1].split("\n    {")[1:]
+
+
 def _checks():
     """{name: (severity, subject)} from the table of checks, in the words of the reference page."""
-    source = (SRC / "quorate/logic/doctor/findings.c").read_text(encoding="utf-8")
-    table = re.search(r"(?s)\bchecks\[\] = \{(.*?)\n\};", source)[1]
     checks = {}
-    for row in table.split("\n    {")[1:]:
+    for row in _rows():
         severity = re.search(r"SEVERITY_(\w+)", row)[1].lower() + (" (vote)" if "costs_vote" in row else "")
         checks[row.split('"')[1]] = severity, "".join(re.findall(r"SUBJECT_(\w+)", row)).lower()
     return checks
@@ -92,6 +96,12 @@ def test_output_matches_the_recorded_case(path):
 
 def test_every_check_has_a_case():
     assert set(_checks()) - set(re.findall(r"(?m)^  check  (\S+)", _all_cases())) == set()
+
+
+def test_id_and_function_of_a_check_carry_its_name():
+    for row in _rows():
+        check_id, name, function = re.findall(r"\w+", row)[:3]
+        assert check_id == f"CHECK_{name.upper()}" and function in (f"check_{name}", "NULL")
 
 
 def test_no_key_is_mistyped():

@@ -109,14 +109,14 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
     }
     if (has_condition(&facts->device, CONDITION_DUPLICATE_NODE))
         return "A copy of a node is running, and may take its place at the arbiter.";
-    if (check_node_lists(facts, &(struct finding){0}))
+    if (check_node_lists_differ(facts, &(struct finding){0}))
         return "The nodes have different node lists, so the others may need more votes than this one.";
     if (check_unequal_votes(facts, &(struct finding){0}) ||
         has_condition(&facts->device, CONDITION_UNEQUAL_VOTES))
         return "The nodes have unequal votes, so one that starts has no device, and may have quorum alone.";
     if (settings_find_short_timeout(facts) != NULL)
         return "A timeout of the device is too short for its vote to count reliably.";
-    if (check_quorum_settings(facts, &(struct finding){0}))
+    if (check_quorum_settings_differ(facts, &(struct finding){0}))
         return "The nodes run with different quorum settings, so the others may not behave as this one "
                "would.";
     return NULL;

@@ -35,13 +35,14 @@ enum absence absence_of_service(const struct facts *facts, enum check_id check, 
 /* Turns a daemon's condition into a finding, with its name and severity. */
 bool check_condition(const struct facts *facts, enum daemon_id daemon,
                      const struct condition_facts *condition, struct finding *f);
-check_function check_arbiter_on_node, check_other_arbiter, check_second_arbiter, check_neighbour_absent,
-    check_neighbour_disk, check_unequal_tokens, check_node_lists, check_quorum_settings, check_short_timeout,
-    check_unproven, check_core_boot, check_pacemaker_boot, check_host_name, check_examination;
+check_function check_arbiter_on_node, check_different_arbiters, check_second_arbiter, check_neighbour_absent,
+    check_neighbour_disk, check_unequal_tokens, check_node_lists_differ, check_quorum_settings_differ,
+    check_short_timeout, check_unproven, check_corosync_boot, check_pacemaker_boot, check_host_name,
+    check_not_examined;
 bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t index, struct finding *f);
 /* checks_quorum.c */
-check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_removed, check_even,
-    check_odd, check_unequal_votes;
+check_function check_two_node_with_device, check_corosync, check_no_quorum, check_node_missing,
+    check_removed_node, check_even_without_device, check_odd_with_ffsplit, check_unequal_votes;
 /* Returns the systemd units that make this host a working node: "corosync corosync-qdevice pacemaker". */
 struct words node_units(const struct facts *facts);
 /* Adds to the remedy the advice to run `quorate confirm-off`, and says when that is safe. */
@@ -53,7 +54,7 @@ void say_way_out(const struct facts *facts, struct finding *f);
 void say_to_leave(const struct facts *facts, struct finding *f);
 /* checks_device.c */
 check_function check_certificate_expired, check_certificate_expiry, check_device, check_device_boot,
-    check_arbiter, check_neighbours;
+    check_arbiter, check_neighbour_device;
 void say_how_to_enrol(const struct facts *facts, struct finding *f);
 /* checks_certificates.c */
 check_function check_node_store, check_arbiter_store, check_arbiter_access, check_private_keys,
@@ -63,7 +64,7 @@ check_function check_node_store, check_arbiter_store, check_arbiter_access, chec
 check_function check_arbiter_boot, check_arbiter_daemon, check_clusters_vanished, check_clusters_without_vote,
     check_clusters_split, check_clusters_degraded, check_arbiter_etcd, check_arbiter_group;
 /* checks_network.c */
-check_function check_link_one_way, check_link_unstable, check_loss, check_latency, check_packet_size,
+check_function check_link_one_way, check_link_unstable, check_packets_lost, check_latency, check_packet_size,
     check_shared_interface, check_arbiter_network;
 /* checks_notify.c */
 check_function check_notify_sender, check_notify_failing, check_notify_ignored;
@@ -75,8 +76,9 @@ check_function check_pauses, check_clock_behind, check_clock;
 check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, check_proxmox_order,
     check_arbiter_in_guest;
 /* checks_services.c */
-check_function check_services_known, check_stale, check_stale_rule, check_stale_setting, check_forecast,
-    check_fencing, check_fence_device, check_sbd, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;
+check_function check_services_unknown, check_may_be_stale, check_stale_wait_inactive,
+    check_stale_wait_advised, check_takeover_unknown, check_no_fencing, check_no_fence_device,
+    check_sbd_watchdog, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;
 check_function check_quorum_ignored;
 /*
  * Adds advice on how to set this token timeout. If the watchdog does not allow that timeout, says so instead.
@@ -87,8 +89,9 @@ uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms);
 /* Returns the lowest safe stonith-watchdog-timeout for Pacemaker with diskless SBD and a quorum device. */
 uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s);
 /* checks_node.c */
-check_function check_change_unfinished, check_change, check_loopback, check_link_down, check_one_link,
-    check_file, check_versions, check_encryption, check_key_file, check_priority, check_memory;
+check_function check_change_unfinished, check_change, check_loopback_address, check_link_down, check_one_link,
+    check_file_not_read, check_files_differ, check_not_encrypted, check_key_file, check_priority,
+    check_memory_not_locked;
 /* outages.c */
 check_function check_service_down, check_service_pending, check_service_stopped, check_service_failing,
     check_node_unavailable, check_maintenance, check_cannot_fence, check_fence_device_failed;
@@ -97,6 +100,6 @@ void say_how_to_fence(const char *node, struct finding *f);
 /* replication.c */
 check_function check_replication;
 /* takeover.c */
-check_function check_takeover, check_remote_service;
+check_function check_no_takeover, check_remote_service;
 
 #endif

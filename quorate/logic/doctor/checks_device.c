@@ -303,7 +303,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
 /* ---- the other nodes' devices ---- */
 
 /* Checks another node's device. check_device() and check_arbiter() cover this node's device. */
-bool check_neighbours(const struct facts *facts, struct finding *f)
+bool check_neighbour_device(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node, *own = facts_node(&facts->core, facts->core.own_id);
 

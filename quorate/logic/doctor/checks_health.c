@@ -83,7 +83,7 @@ static bool is_neighbour(const struct facts *facts, const struct node_facts *nod
     return node->is_member && node->id != facts->core.own_id;
 }
 
-bool check_other_arbiter(const struct facts *facts, struct finding *f)
+bool check_different_arbiters(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node;
 
@@ -148,7 +148,7 @@ bool check_unequal_tokens(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_node_lists(const struct facts *facts, struct finding *f)
+bool check_node_lists_differ(const struct facts *facts, struct finding *f)
 {
     /*
      * Ignore the difference while a removed node is connected to the arbiter. That node still has its old
@@ -163,7 +163,7 @@ bool check_node_lists(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_quorum_settings(const struct facts *facts, struct finding *f)
+bool check_quorum_settings_differ(const struct facts *facts, struct finding *f)
 {
     if (!fields_is(facts->device.presence, "quorum_settings", "differ"))
         return false;
@@ -207,7 +207,7 @@ bool check_unproven(const struct facts *facts, struct finding *f)
  * Reports that corosync does not start at boot. An enabled device unit is enough, because it requires
  * corosync's unit.
  */
-bool check_core_boot(const struct facts *facts, struct finding *f)
+bool check_corosync_boot(const struct facts *facts, struct finding *f)
 {
     if (facts->core.state != SOURCE_ANSWERS || !facts->device_unit.known || !facts->core_is_manual ||
         facts->device_unit.starts_at_boot)
@@ -221,8 +221,8 @@ bool check_core_boot(const struct facts *facts, struct finding *f)
 }
 
 /*
- * Reports that corosync starts at boot, but Pacemaker does not. If neither starts, check_core_boot() covers
- * both.
+ * Reports that corosync starts at boot, but Pacemaker does not. If neither starts, check_corosync_boot()
+ * covers both.
  */
 bool check_pacemaker_boot(const struct facts *facts, struct finding *f)
 {
@@ -262,7 +262,7 @@ bool check_host_name(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_examination(const struct facts *facts, struct finding *f)
+bool check_not_examined(const struct facts *facts, struct finding *f)
 {
     if (!facts->examination.timed_out && !facts->files_timed_out)
         return false;

@@ -71,7 +71,7 @@ bool check_link_unstable(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_loss(const struct facts *facts, struct finding *f)
+bool check_packets_lost(const struct facts *facts, struct finding *f)
 {
     const struct ring_facts *ring = &facts->core.ring;
 

@@ -9,7 +9,7 @@
 
 /* ---- network ---- */
 
-bool check_loopback(const struct facts *facts, struct finding *f)
+bool check_loopback_address(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
 
@@ -142,7 +142,7 @@ static const char *or_not_set(const char *value)
     return value[0] != '\0' ? value : "not set";
 }
 
-bool check_file(const struct facts *facts, struct finding *f)
+bool check_file_not_read(const struct facts *facts, struct finding *f)
 {
     struct setting_difference one;
 
@@ -181,7 +181,7 @@ bool check_file(const struct facts *facts, struct finding *f)
 }
 
 /* Reports a member with another config_version. Nodes without that key cannot be compared. */
-bool check_versions(const struct facts *facts, struct finding *f)
+bool check_files_differ(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node, *own = facts_node(&facts->core, facts->core.own_id);
 
@@ -196,7 +196,7 @@ bool check_versions(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_encryption(const struct facts *facts, struct finding *f)
+bool check_not_encrypted(const struct facts *facts, struct finding *f)
 {
     const struct config_file_facts *conf = &facts->core.running;
 
@@ -244,7 +244,7 @@ bool check_priority(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_memory(const struct facts *facts, struct finding *f)
+bool check_memory_not_locked(const struct facts *facts, struct finding *f)
 {
     if (!facts->without_locked_memory)
         return false;

@@ -73,7 +73,7 @@ struct words node_units(const struct facts *facts)
     return units;
 }
 
-bool check_core(const struct facts *facts, struct finding *f)
+bool check_corosync(const struct facts *facts, struct finding *f)
 {
     if (!facts_is_node(facts) && facts_is_arbiter(facts))
         return false;
@@ -360,7 +360,7 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         SAY(f->short_remedy, "Run `quorate` on %s to see whether the services run there.", missing.text);
 }
 
-bool check_quorum(const struct facts *facts, struct finding *f)
+bool check_no_quorum(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
     struct words missing = words_missing(core);
@@ -390,7 +390,7 @@ bool check_quorum(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_missing(const struct facts *facts, struct finding *f)
+bool check_node_missing(const struct facts *facts, struct finding *f)
 {
     const char *name = f->subject.name;
 
@@ -445,7 +445,7 @@ bool check_missing(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_removed(const struct facts *facts, struct finding *f)
+bool check_removed_node(const struct facts *facts, struct finding *f)
 {
     uint32_t id = vote_unlisted(&facts->core, &facts->device.cause).id;
 
@@ -467,7 +467,7 @@ bool check_removed(const struct facts *facts, struct finding *f)
  * Reports an even number of nodes without an arbiter. It is skipped while a node is missing, because the
  * outlook then describes the remaining nodes, not the configuration.
  */
-bool check_even(const struct facts *facts, struct finding *f)
+bool check_even_without_device(const struct facts *facts, struct finding *f)
 {
     uint32_t count = facts_count_configured(&facts->core);
     char weakness[sizeof(f->what)];
@@ -511,7 +511,7 @@ void say_to_leave(const struct facts *facts, struct finding *f)
                       "every node. Read on only if you are about to add or remove a node.");
 }
 
-bool check_odd(const struct facts *facts, struct finding *f)
+bool check_odd_with_ffsplit(const struct facts *facts, struct finding *f)
 {
     if (!arbiter_does_harm(&facts->core))
         return false;

@@ -25,7 +25,7 @@ static bool any_node_has_weight(const struct facts *facts)
     return false;
 }
 
-bool check_services_known(const struct facts *facts, struct finding *f)
+bool check_services_unknown(const struct facts *facts, struct finding *f)
 {
     const struct services_report *report = &facts->services;
     const char *problem = report->problem;
@@ -74,7 +74,7 @@ bool check_quorum_ignored(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_forecast(const struct facts *facts, struct finding *f)
+bool check_takeover_unknown(const struct facts *facts, struct finding *f)
 {
     if (!facts->core.quorate || facts->services.forecast_problem[0] == '\0' ||
         takeover_has_known_cause(facts))
@@ -85,7 +85,7 @@ bool check_forecast(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_stale(const struct facts *facts, struct finding *f)
+bool check_may_be_stale(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
     bool is_newer[FACTS_NODES_MAX] = {0};
@@ -107,7 +107,7 @@ bool check_stale(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_stale_rule(const struct facts *facts, struct finding *f)
+bool check_stale_wait_inactive(const struct facts *facts, struct finding *f)
 {
     if (stale_rule_blocker(facts) == NULL)
         return false;
@@ -119,7 +119,7 @@ bool check_stale_rule(const struct facts *facts, struct finding *f)
 }
 
 /* Advises "stale_node: wait", unless the administrator has set the key explicitly, even to "vote". */
-bool check_stale_setting(const struct facts *facts, struct finding *f)
+bool check_stale_wait_advised(const struct facts *facts, struct finding *f)
 {
     if (!facts->services.has_promotable || !stale_rule_may_matter(facts) || !facts->device.arbiter_is_ours ||
         facts->core.running.value[CONF_DEVICE_STALE_NODE][0] != '\0')
@@ -136,7 +136,7 @@ static const char *option_prefix(const struct facts *facts)
     return facts->services.has_fencing_names ? "fencing" : "stonith";
 }
 
-bool check_fencing(const struct facts *facts, struct finding *f)
+bool check_no_fencing(const struct facts *facts, struct finding *f)
 {
     if (!facts->services.without_fencing)
         return false;
@@ -149,7 +149,7 @@ bool check_fencing(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_fence_device(const struct facts *facts, struct finding *f)
+bool check_no_fence_device(const struct facts *facts, struct finding *f)
 {
     if (!facts->services.lacks_fence_device)
         return false;
@@ -240,7 +240,7 @@ static void say_sbd_timeouts(const struct facts *facts, uint32_t watchdog_s, uin
                needed_wait_s(facts, watchdog_s, token_ms));
 }
 
-bool check_sbd(const struct facts *facts, struct finding *f)
+bool check_sbd_watchdog(const struct facts *facts, struct finding *f)
 {
     uint32_t sync_ms = sync_timeout_ms(facts), watchdog_s = sbd_watchdog_s(sync_ms);
 

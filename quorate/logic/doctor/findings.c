@@ -16,7 +16,7 @@
 
 const char *const severity_names[] = {"good", "advice", "warning", "problem"};
 
-static check_function check_no_reserve, check_silenced_names;
+static check_function check_no_reserve, check_silenced_unknown;
 
 /* All checks. A cause is listed before its effects. */
 static const struct check {
@@ -39,11 +39,11 @@ static const struct check {
 } checks[] = {
     {CHECK_TWO_NODE_WITH_DEVICE, "two_node_with_device", check_two_node_with_device,
      .severity = SEVERITY_PROBLEM},
-    {CHECK_COROSYNC, "corosync", check_core, .severity = SEVERITY_PROBLEM},
+    {CHECK_COROSYNC, "corosync", check_corosync, .severity = SEVERITY_PROBLEM},
     {CHECK_CHANGE_UNFINISHED, "change_unfinished", check_change_unfinished, .severity = SEVERITY_PROBLEM},
     {CHECK_CHANGE, "change", check_change, .severity = SEVERITY_WARNING},
-    {CHECK_LOOPBACK_ADDRESS, "loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
-    {CHECK_NO_QUORUM, "no_quorum", check_quorum, SEVERITY_PROBLEM, .follows = {CHECK_LOOPBACK_ADDRESS},
+    {CHECK_LOOPBACK_ADDRESS, "loopback_address", check_loopback_address, .severity = SEVERITY_PROBLEM},
+    {CHECK_NO_QUORUM, "no_quorum", check_no_quorum, SEVERITY_PROBLEM, .follows = {CHECK_LOOPBACK_ADDRESS},
      .needs = NEEDS_QUORUM},
     {CHECK_SERVICE_DOWN, "service_down", check_service_down, SEVERITY_PROBLEM, .subject = SUBJECT_SERVICE},
     {CHECK_SERVICE_PENDING, "service_pending", check_service_pending, SEVERITY_WARNING,
@@ -54,7 +54,7 @@ static const struct check {
      .subject = SUBJECT_NODE, .follows = {CHECK_MAINTENANCE}, .needs = NEEDS_PROBE | NEEDS_QUORUM},
     {CHECK_CANNOT_FENCE, "cannot_fence", check_cannot_fence, SEVERITY_WARNING, .subject = SUBJECT_NODE,
      .needs = NEEDS_PROBE | NEEDS_QUORUM | NEEDS_FORECAST},
-    {CHECK_DIFFERENT_ARBITERS, "different_arbiters", check_other_arbiter, SEVERITY_PROBLEM,
+    {CHECK_DIFFERENT_ARBITERS, "different_arbiters", check_different_arbiters, SEVERITY_PROBLEM,
      .subject = SUBJECT_NODE, .needs = NEEDS_CONNECTION},
     {CHECK_SECOND_ARBITER, "second_arbiter", check_second_arbiter, SEVERITY_WARNING,
      .follows = {CHECK_DIFFERENT_ARBITERS}, .needs = NEEDS_CONNECTION | NEEDS_EXAMINATION},
@@ -85,31 +85,31 @@ static const struct check {
      .subject = SUBJECT_CLUSTER, .state = CLUSTER_VANISHED},
     {CHECK_CLUSTERS_WITHOUT_VOTE, "clusters_without_vote", check_clusters_without_vote, SEVERITY_PROBLEM,
      .subject = SUBJECT_CLUSTER, .state = CLUSTER_WITHOUT_VOTE},
-    {CHECK_MAY_BE_STALE, "may_be_stale", check_stale, SEVERITY_WARNING, .costs_vote = true,
+    {CHECK_MAY_BE_STALE, "may_be_stale", check_may_be_stale, SEVERITY_WARNING, .costs_vote = true,
      .needs = NEEDS_CONNECTION | NEEDS_QUORUM},
-    {CHECK_NODE_MISSING, "node_missing", check_missing, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+    {CHECK_NODE_MISSING, "node_missing", check_node_missing, SEVERITY_WARNING, .subject = SUBJECT_NODE,
      .follows = {CHECK_LOOPBACK_ADDRESS}, .costs_vote = true},
-    {CHECK_REMOVED_NODE, "removed_node", check_removed, SEVERITY_WARNING, .costs_vote = true,
+    {CHECK_REMOVED_NODE, "removed_node", check_removed_node, SEVERITY_WARNING, .costs_vote = true,
      .needs = NEEDS_CONNECTION | NEEDS_QUORUM},
-    {CHECK_NODE_LISTS_DIFFER, "node_lists_differ", check_node_lists, SEVERITY_WARNING,
+    {CHECK_NODE_LISTS_DIFFER, "node_lists_differ", check_node_lists_differ, SEVERITY_WARNING,
      .follows = {CHECK_NO_QUORUM}, .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
-    {CHECK_QUORUM_SETTINGS_DIFFER, "quorum_settings_differ", check_quorum_settings, SEVERITY_WARNING,
+    {CHECK_QUORUM_SETTINGS_DIFFER, "quorum_settings_differ", check_quorum_settings_differ, SEVERITY_WARNING,
      .follows = {CHECK_TWO_NODE_WITH_DEVICE}, .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
-    {CHECK_NEIGHBOUR_DEVICE, "neighbour_device", check_neighbours, SEVERITY_WARNING, .subject = SUBJECT_NODE,
-     .follows = {CHECK_DEVICE, CHECK_ARBITER}, .ends_with_leave = true},
+    {CHECK_NEIGHBOUR_DEVICE, "neighbour_device", check_neighbour_device, SEVERITY_WARNING,
+     .subject = SUBJECT_NODE, .follows = {CHECK_DEVICE, CHECK_ARBITER}, .ends_with_leave = true},
     {CHECK_NEIGHBOUR_ABSENT, "neighbour_absent", check_neighbour_absent, SEVERITY_WARNING,
      .subject = SUBJECT_NODE, .follows = {CHECK_DIFFERENT_ARBITERS, CHECK_NEIGHBOUR_DEVICE},
      .needs = NEEDS_CONNECTION},
-    {CHECK_EVEN_WITHOUT_DEVICE, "even_without_device", check_even, SEVERITY_ADVICE,
+    {CHECK_EVEN_WITHOUT_DEVICE, "even_without_device", check_even_without_device, SEVERITY_ADVICE,
      .follows = {CHECK_TWO_NODE_WITH_DEVICE}, .needs = NEEDS_ALL_NODES},
     {CHECK_NO_RESERVE, "no_reserve", check_no_reserve, SEVERITY_PROBLEM, .ends_with_leave = true,
      .needs = NEEDS_QUORUM},
-    {CHECK_STALE_WAIT_INACTIVE, "stale_wait_inactive", check_stale_rule, SEVERITY_WARNING,
+    {CHECK_STALE_WAIT_INACTIVE, "stale_wait_inactive", check_stale_wait_inactive, SEVERITY_WARNING,
      .needs = NEEDS_CONNECTION},
     {CHECK_CERTIFICATE_EXPIRY, "certificate_expiry", check_certificate_expiry, SEVERITY_WARNING,
      .needs = NEEDS_CERTIFICATE},
     {CHECK_SHORT_TIMEOUT, "short_timeout", check_short_timeout, .severity = SEVERITY_WARNING},
-    {CHECK_COROSYNC_BOOT, "corosync_boot", check_core_boot, .severity = SEVERITY_WARNING},
+    {CHECK_COROSYNC_BOOT, "corosync_boot", check_corosync_boot, .severity = SEVERITY_WARNING},
     {CHECK_DEVICE_BOOT, "device_boot", check_device_boot, SEVERITY_WARNING, .follows = {CHECK_COROSYNC},
      .needs = NEEDS_DEVICE},
     {CHECK_ARBITER_BOOT, "arbiter_boot", check_arbiter_boot, SEVERITY_WARNING, .needs = NEEDS_ARBITER},
@@ -123,24 +123,24 @@ static const struct check {
     {CHECK_LINK_ONE_WAY, "link_one_way", check_link_one_way, SEVERITY_WARNING, .subject = SUBJECT_NODE},
     {CHECK_LINK_DOWN, "link_down", check_link_down, SEVERITY_WARNING, .subject = SUBJECT_NODE},
     {CHECK_LINK_UNSTABLE, "link_unstable", check_link_unstable, SEVERITY_WARNING, .subject = SUBJECT_NODE},
-    {CHECK_PACKETS_LOST, "packets_lost", check_loss, .severity = SEVERITY_WARNING},
+    {CHECK_PACKETS_LOST, "packets_lost", check_packets_lost, .severity = SEVERITY_WARNING},
     {CHECK_LATENCY, "latency", check_latency, SEVERITY_WARNING, .needs = NEEDS_ALL_NODES},
     {CHECK_PACKET_SIZE, "packet_size", check_packet_size, SEVERITY_WARNING, .subject = SUBJECT_NODE},
-    {CHECK_SBD_WATCHDOG, "sbd_watchdog", check_sbd, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {CHECK_SBD_WATCHDOG, "sbd_watchdog", check_sbd_watchdog, SEVERITY_WARNING, .needs = NEEDS_PROBE},
     {CHECK_SBD_FENCE_WAIT, "sbd_fence_wait", check_sbd_fence_wait, SEVERITY_WARNING,
      .follows = {CHECK_SBD_WATCHDOG}, .needs = NEEDS_PROBE},
     {CHECK_HA_WATCHDOG, "ha_watchdog", check_ha_watchdog, SEVERITY_WARNING, .needs = NEEDS_PROBE},
     {CHECK_QUORUM_IGNORED, "quorum_ignored", check_quorum_ignored, SEVERITY_WARNING, .needs = NEEDS_PROBE},
-    {CHECK_SERVICES_UNKNOWN, "services_unknown", check_services_known, SEVERITY_WARNING,
+    {CHECK_SERVICES_UNKNOWN, "services_unknown", check_services_unknown, SEVERITY_WARNING,
      .follows = {CHECK_COROSYNC, CHECK_SERVICE_DOWN, CHECK_SERVICE_PENDING}, .needs = NEEDS_PROBE},
-    {CHECK_TAKEOVER_UNKNOWN, "takeover_unknown", check_forecast, SEVERITY_WARNING,
+    {CHECK_TAKEOVER_UNKNOWN, "takeover_unknown", check_takeover_unknown, SEVERITY_WARNING,
      .needs = NEEDS_PROBE | NEEDS_QUORUM | NEEDS_FORECAST},
-    {CHECK_NO_FENCE_DEVICE, "no_fence_device", check_fence_device, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {CHECK_NO_FENCE_DEVICE, "no_fence_device", check_no_fence_device, SEVERITY_WARNING, .needs = NEEDS_PROBE},
     {CHECK_FENCE_DEVICE_FAILED, "fence_device_failed", check_fence_device_failed, SEVERITY_WARNING,
      .subject = SUBJECT_SERVICE},
     {CHECK_REPLICATION, "replication", check_replication, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
      .needs = NEEDS_FORECAST},
-    {CHECK_NO_TAKEOVER, "no_takeover", check_takeover, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
+    {CHECK_NO_TAKEOVER, "no_takeover", check_no_takeover, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
      .follows = {CHECK_NODE_MISSING, CHECK_NO_FENCE_DEVICE, CHECK_MAINTENANCE, CHECK_NODE_UNAVAILABLE},
      .needs = NEEDS_FORECAST},
     {CHECK_SERVICE_STOPPED, "service_stopped", check_service_stopped, SEVERITY_WARNING,
@@ -162,9 +162,9 @@ static const struct check {
     {CHECK_CLUSTERS_DEGRADED, "clusters_degraded", check_clusters_degraded, SEVERITY_WARNING,
      .subject = SUBJECT_CLUSTER, .state = CLUSTER_PARTLY},
     {CHECK_ARBITER_GROUP, "arbiter_group", check_arbiter_group, SEVERITY_WARNING, .needs = NEEDS_ARBITER},
-    {CHECK_FILE_NOT_READ, "file_not_read", check_file, SEVERITY_WARNING,
+    {CHECK_FILE_NOT_READ, "file_not_read", check_file_not_read, SEVERITY_WARNING,
      .follows = {CHECK_TWO_NODE_WITH_DEVICE, CHECK_CHANGE_UNFINISHED, CHECK_PROXMOX_FILE}},
-    {CHECK_FILES_DIFFER, "files_differ", check_versions, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+    {CHECK_FILES_DIFFER, "files_differ", check_files_differ, SEVERITY_WARNING, .subject = SUBJECT_NODE,
      .follows = {CHECK_FILE_NOT_READ}},
     {CHECK_FILE_INVALID, "file_invalid", NULL, SEVERITY_WARNING, .follows = {CHECK_TWO_NODE_WITH_DEVICE},
      .boot = BOOT_FILE_INVALID},
@@ -183,14 +183,14 @@ static const struct check {
     {CHECK_OPTIONS_CHANGED, "options_changed", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE,
      .boot = BOOT_OPTIONS},
     {CHECK_HOST_NAME, "host_name", check_host_name, .severity = SEVERITY_WARNING},
-    {CHECK_NOT_EXAMINED, "not_examined", check_examination, .severity = SEVERITY_WARNING},
+    {CHECK_NOT_EXAMINED, "not_examined", check_not_examined, .severity = SEVERITY_WARNING},
     {CHECK_PAUSES, "pauses", check_pauses, .severity = SEVERITY_WARNING},
     {CHECK_KEY_FILE, "key_file", check_key_file, SEVERITY_WARNING, .subject = SUBJECT_FILE},
     {CHECK_PRIVATE_KEYS, "private_keys", check_private_keys, SEVERITY_WARNING, .needs = NEEDS_EXAMINATION},
     {CHECK_NOTIFY_SENDER, "notify_sender", check_notify_sender, .severity = SEVERITY_WARNING},
     {CHECK_NOTIFY_FAILING, "notify_failing", check_notify_failing, .severity = SEVERITY_WARNING},
     {CHECK_NOTIFY_IGNORED, "notify_ignored", check_notify_ignored, .severity = SEVERITY_WARNING},
-    {CHECK_SILENCED_UNKNOWN, "silenced_unknown", check_silenced_names, .severity = SEVERITY_WARNING},
+    {CHECK_SILENCED_UNKNOWN, "silenced_unknown", check_silenced_unknown, .severity = SEVERITY_WARNING},
     {CHECK_RESET, "reset", check_reset, .severity = SEVERITY_ADVICE},
     {CHECK_UNPROVEN, "unproven", check_unproven, SEVERITY_WARNING, .needs = NEEDS_ALL_NODES},
     {CHECK_QUORUM_LOSSES, "quorum_losses", check_quorum_losses, .severity = SEVERITY_ADVICE},
@@ -199,16 +199,16 @@ static const struct check {
     {CHECK_OTHER_CERTIFICATE, "other_certificate", check_other_certificate, .severity = SEVERITY_ADVICE},
     {CHECK_TLS_OFF, "tls_off", check_tls_off, SEVERITY_ADVICE, .follows = {CHECK_ARBITER, CHECK_DEVICE}},
     {CHECK_SBD_DISK, "sbd_disk", check_sbd_disk, SEVERITY_ADVICE, .follows = {CHECK_COROSYNC}},
-    {CHECK_STALE_WAIT_ADVISED, "stale_wait_advised", check_stale_setting, .severity = SEVERITY_ADVICE},
-    {CHECK_NO_FENCING, "no_fencing", check_fencing, .severity = SEVERITY_ADVICE},
-    {CHECK_ODD_WITH_FFSPLIT, "odd_with_ffsplit", check_odd, SEVERITY_ADVICE,
+    {CHECK_STALE_WAIT_ADVISED, "stale_wait_advised", check_stale_wait_advised, .severity = SEVERITY_ADVICE},
+    {CHECK_NO_FENCING, "no_fencing", check_no_fencing, .severity = SEVERITY_ADVICE},
+    {CHECK_ODD_WITH_FFSPLIT, "odd_with_ffsplit", check_odd_with_ffsplit, SEVERITY_ADVICE,
      .follows = {CHECK_NO_QUORUM, CHECK_LOOPBACK_ADDRESS}},
     {CHECK_ARBITER_NETWORK, "arbiter_network", check_arbiter_network, .severity = SEVERITY_ADVICE},
     {CHECK_ONE_LINK, "one_link", check_one_link, .severity = SEVERITY_ADVICE},
     {CHECK_SHARED_INTERFACE, "shared_interface", check_shared_interface, .severity = SEVERITY_ADVICE},
-    {CHECK_NOT_ENCRYPTED, "not_encrypted", check_encryption, .severity = SEVERITY_ADVICE},
+    {CHECK_NOT_ENCRYPTED, "not_encrypted", check_not_encrypted, .severity = SEVERITY_ADVICE},
     {CHECK_PRIORITY, "priority", check_priority, .severity = SEVERITY_ADVICE},
-    {CHECK_MEMORY_NOT_LOCKED, "memory_not_locked", check_memory, .severity = SEVERITY_ADVICE},
+    {CHECK_MEMORY_NOT_LOCKED, "memory_not_locked", check_memory_not_locked, .severity = SEVERITY_ADVICE},
     {CHECK_CLOCK_OFFSET, "clock_offset", check_clock_offset, .severity = SEVERITY_ADVICE},
     {CHECK_CLOCK, "clock", check_clock, SEVERITY_ADVICE, .follows = {CHECK_CLOCK_BEHIND}},
 };
@@ -332,7 +332,7 @@ struct words findings_silence_key(const char *name, const char *subject)
     return key;
 }
 
-static bool check_silenced_names(const struct facts *facts, struct finding *f)
+static bool check_silenced_unknown(const struct facts *facts, struct finding *f)
 {
     for (uint32_t i = 0; i < facts->silenced_count; i++) {
         const char *key = facts->silenced[i];
@@ -644,7 +644,7 @@ static unsigned needs_of(const struct check *check)
 /* Returns the check with this name. For a daemon's condition, makes up a check that needs that daemon. */
 static struct check find_check(const char *name)
 {
-    struct check condition = {.check = check_core, .severity = SEVERITY_WARNING};
+    struct check condition = {.check = check_corosync, .severity = SEVERITY_WARNING};
 
     if (find_row(name) != NULL)
         return *find_row(name);

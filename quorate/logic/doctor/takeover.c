@@ -124,7 +124,7 @@ bool takeover_has_known_cause(const struct facts *facts)
  * Reports a service that would not fail over. If no other node is available at all, it reports nothing,
  * because those nodes have findings of their own.
  */
-bool check_takeover(const struct facts *facts, struct finding *f)
+bool check_no_takeover(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = facts->core.nodes, *end = node + facts->core.node_count;
     const struct service *issue = f->subject.service;
