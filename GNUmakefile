@@ -161,6 +161,7 @@ build-coverage/Makefile: configure
 
 # tests/lint/test_format.py names the versions of the formatters that agree on this tree.
 format:
+	@.ci/packages format || (($$? == 3)) # without dpkg, the user has to install them
 	@git ls-files '*.c' '*.h' | xargs clang-format -i
 	@git ls-files '*.py' | xargs black --quiet
 
