@@ -29,6 +29,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #define PENDING_MS (SERVICES_PENDING_S * INT64_C(1000))
@@ -507,14 +508,25 @@ static void report_waits(struct step *step, uint32_t index)
 /* ---- one step ---- */
 
 /*
- * Returns the start time for a service that is newly pending in this answer. The time in which no manager ran
- * counts as waiting. But if that time was long enough to be an outage itself, the wait starts anew.
+ * Returns the start time for an issue that is newly pending in this answer. A wait continues across a stop of
+ * the manager: the manager takes over the longest wait of its services, and they take over the manager's when
+ * it is back. But if a wait was long enough to be an outage itself, the next one starts anew.
  */
-static int64_t start_of_wait(const json_t *entries, const char *manager, int64_t now_ms)
+static int64_t start_of_wait(const struct step *step, json_t *entries)
 {
-    int64_t since_ms = get(json_object_get(entries, manager), "pending_ms", now_ms);
+    int64_t start_ms = step->now_ms;
+    const char *name;
+    json_t *entry;
 
-    return now_ms - since_ms < PENDING_MS ? since_ms : now_ms;
+    json_object_foreach(entries, name, entry)
+    {
+        int64_t since_ms = get(entry, "pending_ms", step->now_ms);
+        bool is_taken_over = step->report->is_stopped || strcmp(name, step->report->manager) == 0;
+
+        if (is_taken_over && step->now_ms - since_ms < PENDING_MS)
+            start_ms = MIN(start_ms, since_ms);
+    }
+    return start_ms;
 }
 
 /*
@@ -595,7 +607,7 @@ void tracker_step(json_t *record, struct services_report *report, uint64_t answe
         free(step.notes);
         return;
     }
-    step.pending_ms = start_of_wait(entries, report->manager, step.now_ms);
+    step.pending_ms = start_of_wait(&step, entries);
     entries = find_entries(&step, entries);
     apply_rules(&step);
     json_object_set_new(record, "services", entries);

@@ -85,6 +85,15 @@ TEST(pending_time_includes_a_short_stop_of_the_manager)
     assert_int_equal(answer(300 + SERVICES_PENDING_S, ISSUE("starting"))->pending_s, 0);
 }
 
+TEST(pending_time_continues_when_the_manager_exits)
+{
+    answer(100, ISSUE("starting"));
+    assert_int_equal(answer(210, NO_MANAGER)->pending_s, 110);
+    assert_int_equal(answer(215, ISSUE("starting"))->pending_s, 115);
+    answer(220, RUNS(INSTANCE(n1, 10)));
+    assert_int_equal(answer(230, NO_MANAGER)->pending_s, 0);
+}
+
 TEST(issue_names_the_node_on_which_the_service_last_ran)
 {
     assert_int_equal(answer(90, ISSUE("starting"))->node, 4);
