@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/check_waits.h"
 
 /* ---- recovery ------------------------------------------------------------------------------------------ */
 
@@ -169,25 +170,40 @@ static int rank_of(const struct sim_cluster *cluster, const struct side *side)
     return 64 * score_of(cluster, side) + (int)mask_count(side->reach);
 }
 
-/*
- * Returns whether an extended lease may override the ranking. A side wins whatever its rank if one of its
- * nodes cannot reach the arbiter and may hold such a lease. An arbiter without records must assume a lease if
- * any node has an agreement or a damaged state file.
- */
-static bool lease_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
+/* Returns whether the arbiter may lack the record of an agreement, and so must assume extended leases. */
+static bool must_assume_leases(const struct sim_cluster *cluster)
 {
-    bool may_be_assumed = false;
-
     for (unsigned i = 0; i < cluster->node_count; i++) {
-        may_be_assumed |=
-            cluster->nodes[i].disk.stored.agreement.seconds > 0 || cluster->nodes[i].disk.damaged;
-    }
-    for (unsigned i = 0; i < count; i++) {
-        if (sides[i].all != sides[i].reach && may_be_assumed) {
+        const struct node *node = &cluster->nodes[i];
+
+        if (node->disk.damaged ||
+            (node->disk.stored.agreement.seconds > 0 && waits_records_are_in_doubt(cluster))) {
             return true;
         }
     }
     return false;
+}
+
+/*
+ * Returns whether an extended lease may override the ranking. A side wins whatever its rank if one of its
+ * nodes cannot reach the arbiter and may hold such a lease.
+ */
+static bool lease_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
+{
+    node_mask absent = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        absent |= sides[i].all & ~sides[i].reach;
+    }
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct node *node = &cluster->nodes[i];
+
+        /* The lease's time is not checked, because each restart of the arbiter counts it in full again. */
+        if ((absent & node_bit(node)) && node->ledger.extended.seconds > 0) {
+            return true;
+        }
+    }
+    return absent != 0 && must_assume_leases(cluster);
 }
 
 bool check_lease_may_decide(const struct sim_cluster *cluster)

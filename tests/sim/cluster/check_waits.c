@@ -113,6 +113,11 @@ static bool has_readded_node(const struct sim_cluster *cluster)
     return false;
 }
 
+bool waits_records_are_in_doubt(const struct sim_cluster *cluster)
+{
+    return cluster->world->records_lost || had_bad_disk(cluster) || has_readded_node(cluster);
+}
+
 /* Returns why the wait for `holder`'s lease is needless, or NULL if docs/howto/waiting.md allows it. */
 static const char *why_needless(const struct conn *conn, const struct node *holder, uint64_t number)
 {
@@ -124,10 +129,7 @@ static const char *why_needless(const struct conn *conn, const struct node *hold
         return "all listed nodes are in its ring";
     }
     if (number == 0) {
-        bool is_in_doubt =
-            node->world->records_lost || had_bad_disk(node->cluster) || has_readded_node(node->cluster);
-
-        return is_in_doubt ? NULL : "no record has been lost";
+        return waits_records_are_in_doubt(node->cluster) ? NULL : "no record has been lost";
     }
     if (node->waits.seen_end[holder->index] == number && !node->disk.faults.has_been_bad &&
         wire_ring_id_equal(ledger->ring, node->ring) && holder->ledger.now_conn == NULL) {
