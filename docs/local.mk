@@ -11,7 +11,7 @@ endif
 man_MANS += docs/man/quorate.8
 
 # The guides, because messages and manual pages refer to them. A message names one as Q_DOCDIR "/howto/NAME.md".
-DOCUMENTS = $(patsubst $(srcdir)/docs/%,%,$(wildcard $(addprefix $(srcdir)/docs/,*.md *.png */*.md)))
+DOCUMENTS = $(patsubst $(srcdir)/docs/%,%,$(wildcard $(addprefix $(srcdir)/docs/,*.md *.png *.svg */*.md)))
 .PHONY: install-documents uninstall-documents
 install-data-local: install-documents
 uninstall-local: uninstall-documents

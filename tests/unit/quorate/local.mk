@@ -25,6 +25,7 @@ $(quorate_tests): LDADD = $(quorate_test_libs) $(CMOCKA_LIBS)
 $(quorate_tests): $(filter %.a,$(quorate_test_libs))
 
 tests_unit_quorate_test_sbd_CPPFLAGS = $(AM_CPPFLAGS) -DSOURCE_DIR='"$(abs_top_srcdir)"'
+tests_unit_quorate_test_outlook_CPPFLAGS = $(tests_unit_quorate_test_sbd_CPPFLAGS)
 tests_unit_quorate_test_queue_SOURCES = tests/unit/quorate/test_queue.c quorate/notify/notice_file.c \
 	quorate/notify/queue.c
 tests_unit_quorate_test_queue_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync

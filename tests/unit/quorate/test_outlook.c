@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "core/services/votequorum/rules.h"
 #include "qnetd/logic/verdict.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/status/headline.h"
@@ -329,4 +330,78 @@ TEST(status_of_the_losing_side_explains_the_split_within_the_screen_width)
             assert_in_range(strcspn(line, "\n"), 0, columns);
         q_buf_fini(&out);
     }
+}
+
+/* ---- the table in docs/how-it-works.md ---- */
+
+/* Sets up a healthy cluster with the algorithm that this table cell names. Votequorum computes the quorum. */
+static void with_algorithm(uint32_t count, const char *cell)
+{
+    const struct votequorum_view view = {.options = &(struct votequorum_options){0},
+                                         .voters = &(struct votequorum_voter){.node_id = 1, .votes = 1},
+                                         .voter_count = 1};
+
+    if (strstr(cell, "no arbiter") != NULL)
+        without_device(count);
+    else
+        with_device(count);
+    if (strstr(cell, "lms") != NULL) {
+        set(CONF_DEVICE_ALGORITHM, "lms");
+        facts.core.device_votes = count - 1;
+    }
+    facts.core.expected_votes = count + facts.core.device_votes;
+    facts.core.quorum = votequorum_quorum_if(&view, facts.core.expected_votes);
+}
+
+/* Lets one node after the other fail, and returns how many failures n1 survives with quorum. */
+static uint32_t count_survived_failures(void)
+{
+    struct trial_result result;
+    uint32_t survived = 0;
+
+    for (uint32_t id = facts.core.node_count; id > 1; id--) {
+        trial_run(&facts, (struct failure){FAILURE_NODE, facts_node(&facts.core, id)}, ASSUME_NOTHING,
+                  &result);
+        if (!result.quorate[0])
+            break;
+        lose(id);
+        survived++;
+    }
+    return survived;
+}
+
+static void check_table_row(const char *row)
+{
+    unsigned nodes, needed, votes, may_fail, may_fail_without_arbiter;
+    char algorithm[32];
+
+    assert_int_equal(sscanf(row, "| %u | %31[^|]| %u of %u | %u | %u |", &nodes, algorithm, &needed, &votes,
+                            &may_fail, &may_fail_without_arbiter),
+                     6);
+    with_algorithm(nodes, algorithm);
+    assert_int_equal(votes, facts.core.expected_votes);
+    assert_int_equal(needed, facts.core.quorum);
+    assert_int_equal(may_fail, count_survived_failures());
+
+    with_algorithm(nodes, algorithm);
+    facts.device.connected = facts.device.votes_yes = false;
+    for (uint32_t i = 0; i < nodes; i++)
+        facts.core.nodes[i].has_device_vote = false;
+    assert_int_equal(may_fail_without_arbiter, count_survived_failures());
+}
+
+TEST(documented_table_of_algorithms_matches_the_voting_rules)
+{
+    FILE *file = fopen(SOURCE_DIR "/docs/how-it-works.md", "re");
+    const unsigned header_lines = 2;
+    unsigned table_lines = 0;
+    char line[512];
+
+    assert_non_null(file);
+    while (fgets(line, sizeof(line), file) != NULL) {
+        if (line[0] == '|' && ++table_lines > header_lines)
+            check_table_row(line);
+    }
+    fclose(file);
+    assert_true(table_lines > header_lines);
 }
