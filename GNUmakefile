@@ -10,7 +10,7 @@
 # After `./configure` in this directory, autoconf allows no build in another one. Then automake's Makefile takes over,
 # except for the targets that need no build of their own.
 CONFIGURED_IN_PLACE := $(wildcard Makefile)
-ALWAYS_HERE := help deps format demo packages packages-arm64
+ALWAYS_HERE := help deps format demo packages packages-arm64 site
 ifneq ($(and $(CONFIGURED_IN_PLACE),$(filter-out $(ALWAYS_HERE),$(or $(MAKECMDGOALS),all))),)
 include Makefile
 else
@@ -53,7 +53,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)$(if $(CONFIGURED_IN_PLACE),,/b
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .PHONY: all help deps format tidy cases demo quick check check-ci check-sanitized check-packages check-all soak coverage bench \
-    packages packages-arm64 static image release clean distclean namespaces test-build sanitized-build FORCE
+    packages packages-arm64 static image site release clean distclean namespaces test-build sanitized-build FORCE
 
 all: build/Makefile
 	+@$(SUB) -C build all
@@ -64,6 +64,7 @@ make                    build the programs into build/
 sudo make install       install them (DESTDIR=...)
 sudo make packages      build Debian packages into build/packages/
 sudo make image         build the static arbiter and its container images (ARCHS=...)
+sudo make site          render the documents and the manuals into build/site/
 sudo make release       build everything that is published into build/release/ (KEY=...)
 
 sudo make demo          a real cluster loses its link, a node and its arbiter
@@ -104,6 +105,11 @@ static:
 image: static
 	@for architecture in $(ARCHS); do packaging/static/image $$architecture || exit; done
 
+site:
+	@.ci/packages site || (($$? == 3)) # without dpkg, the user has to install them
+	@packaging/site/build build/site
+	@echo 'To read it, with search: python3 -m http.server --bind 127.0.0.1 --directory build/site'
+
 # All that is published, in build/release. The packages have the plain version number if HEAD has the tag vVERSION.
 release:
 	@test -z "$$(git -c safe.directory='*' --no-optional-locks status --porcelain 2>/dev/null)" || \
@@ -112,7 +118,7 @@ release:
 	@test -n '$(KEY)' && gpg --list-secret-keys '$(KEY)' >/dev/null || \
 	    { echo 'Name the GnuPG key that signs the apt repository: make release KEY=... See CONTRIBUTING.md.' >&2; exit 1; }
 	@rm -rf build/release build/debs build/quorate-*.tar.xz
-	+@$(MAKE) --no-print-directory deps image dist
+	+@$(MAKE) --no-print-directory deps site image dist
 	@for release in $(RELEASES); do \
 	    for architecture in $(filter amd64 arm64,$(ARCHS)); do \
 	        purpose=$$architecture; [[ $$architecture != "$(ARCHITECTURE)" ]] || purpose=build; \
@@ -121,6 +127,7 @@ release:
 	    done; \
 	    debian/repository build/release/apt '$(KEY)' $$release build/debs/$$release/*/*/*.deb || exit; \
 	done
+	@cp -R build/site/. build/release/apt
 	@cp build/quorate-*.tar.xz $(ARCHS:%=build/static/quorate-%) $(ARCHS:%=build/static/quorate-arbiter-%.tar) \
 	    build/static/NOTICES build/release
 	@tar -C build/static/libraries/sources --sort=name --owner=0 --group=0 --transform 's/^packages/quorate-static-sources/' \
@@ -215,7 +222,7 @@ check-all: namespaces test-build
 
 # With `make check`, the next three are the stages of .ci/run.
 check-ci: test-build
-	@.ci/packages daemons format
+	@.ci/packages daemons format site
 	@$(PYTEST_MANY) -m 'ci or formatting'
 
 PROGRAMS_AND_SCENARIOS := tests/test_programs.py tests/integration/scenarios

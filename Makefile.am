@@ -132,7 +132,7 @@ compile_commands.json: config.h
 CLEANFILES += compile_commands.json
 
 # These targets belong to GNUmakefile, which runs configure itself.
-WRAPPER_TARGETS = help deps format demo packages packages-arm64 static image release cases quick namespaces test-build \
+WRAPPER_TARGETS = help deps format demo packages packages-arm64 static image site release cases quick namespaces test-build \
 	sanitized-build check-all check-ci check-sanitized check-packages soak coverage bench tidy release-check
 .PHONY: $(WRAPPER_TARGETS)
 $(WRAPPER_TARGETS):

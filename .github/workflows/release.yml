@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Publishes a tag: the apt repository on GitHub Pages, the images in GitHub's registry, and all other files as a release.
-# CONTRIBUTING.md says what the publisher has to set up first.
+# Publishes a tag: the site and the apt repository on GitHub Pages, the images in GitHub's registry, and all other files
+# as a release. CONTRIBUTING.md says what the publisher has to set up first.
 name: Release
 on:
   push:
