@@ -140,8 +140,9 @@ bool check_no_fencing(const struct facts *facts, struct finding *f)
 {
     if (!facts->services.without_fencing)
         return false;
-    SAY(f->what, "Fencing is disabled in Pacemaker: a node that hangs may still use shared data when its "
-                 "services have been started elsewhere.");
+    SAY(f->what, "Fencing is disabled in Pacemaker. If a service's node loses a split, the service runs on "
+                 "two nodes for as long as it takes to stop, or as long as that node hangs. That can damage "
+                 "its data.");
     remedy_add(f,
                "Set up a fence device (pcs stonith create, crm configure primitive), then the property "
                "%s-enabled=true.",
