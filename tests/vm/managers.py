@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What the scenarios of pcs, crm and pvecm share: machines that have our packages, and never had Debian's core, device
 or arbiter."""
+import re
+
 from vm.machines import (
     BOOT,
     HOSTS,
@@ -9,6 +11,7 @@ from vm.machines import (
     check,
     copy_packages,
     debians_left,
+    in_turn,
     isolate,
     reboot,
     wait_three_votes,
@@ -60,3 +63,26 @@ def check_no_device(arbiter, nodes):
         node.wait_says("corosync-quorumtool -s", "Quorate: +Yes", "Expected votes: +2$", "Total votes: +2$")
         node.wait_says("systemctl is-active corosync-qdevice", "^inactive")
     arbiter.wait_says("corosync-qnetd-tool -s", r"Connected clients:\s+0$")
+
+
+def invite(arbiter, command):
+    return re.findall(r"code (\S+)$", arbiter.must(command), re.M)
+
+
+def wait_votes(nodes, votes):
+    for node in nodes:
+        node.wait_says("corosync-quorumtool -s", f"Expected votes: +{votes}$", f"Total votes: +{votes}$")
+
+
+def join(nodes, command, codes, votes, consent="--yes"):
+    for node, code in zip(nodes, codes, strict=True):
+        text = node.must(in_turn(command, node is nodes[-1], consent, code))
+    check(f"The cluster has {votes} of {votes} votes.\n" in text, "the last node counts the votes", text)
+    wait_votes(nodes, votes)
+
+
+def service_history(nodes):
+    """What changes if a daemon restarts, or the resource is stopped or moved."""
+    return [
+        node.run("systemctl show -p MainPID corosync pacemaker; stat -c %i,%z /run/dummy.state")[1] for node in nodes
+    ]

@@ -2,30 +2,54 @@
 """Debian's crm (crmsh) adds, shows and removes the device of a cluster with our installed packages, and creates a
 cluster."""
 from lab.guides import blocks
-from vm.machines import CONFIG, HOSTS, allow_ssh
-from vm.managers import check_device, check_no_device, install
+from vm.machines import CONFIG, HOSTS, allow_ssh, check, in_turn
+from vm.managers import check_device, check_no_device, install, invite, join, service_history
 
+GUIDE = "docs/howto/crmsh.md"
 # crm distributes corosync.conf with csync2. `crm cluster join` would set that up, but on Debian 12 it uses the wrong
 # paths.
 CSYNC2 = "nossl * *;\ngroup ha_group { key /etc/csync2.key; host n1; host n2; include /etc/corosync/corosync.conf; }\n"
+
+
+def start_cluster(nodes):
+    first, second = nodes
+    for node in nodes:
+        node.must(blocks(GUIDE)["sh", "crm-node"])
+        (node.tree / "etc/csync2.cfg").write_text(CSYNC2)
+        (node.tree / "etc/csync2.key").write_text("secret" * 10 + "\n")
+        (node.tree / "etc/corosync/corosync.conf").write_text(CONFIG)
+        node.must("systemctl start csync2.socket; crm cluster start")
+    first.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]")
+    first.must("crm configure property stonith-enabled=false")
+    first.must("crm configure primitive dummy ocf:pacemaker:Dummy state=/run/dummy.state")
+    second.wait_says("crm_mon -1", "dummy.*Started")
+
+
+def test_crm_after_quick_start__guide_removes_the_device(make_machines):
+    """The guide's command also finishes what `crm cluster remove --qdevice` has left half done."""
+    arbiter, nodes = install(make_machines, "pacemaker crmsh")
+    allow_ssh(nodes)
+    start_cluster(nodes)
+    before = service_history(nodes)
+    for is_half_removed in (False, True):
+        join(nodes, "sudo quorate join arbiter.example", invite(arbiter, "quorate invite mycluster n1 n2"), 3)
+        if is_half_removed:
+            nodes[0].must("! crm cluster remove -y --qdevice")
+            nodes[0].wait_says("corosync-quorumtool -s", "Expected votes: +3$", "Total votes: +2$")
+        for node in nodes:
+            node.must(in_turn(blocks(GUIDE)["sh", "leave"], node is nodes[-1], "--force"))
+        check_no_device(arbiter, nodes)
+    check(service_history(nodes) == before, "the resource ran throughout", (before, service_history(nodes)))
 
 
 def test_crm__adds_shows_and_removes_the_device(make_machines):
     arbiter, nodes = install(make_machines, "pacemaker crmsh")
     first, second = nodes
     allow_ssh([arbiter, *nodes])
-    page = blocks("docs/howto/crmsh.md")
+    page = blocks(GUIDE)
     arbiter.must(page["sh", "crm-arbiter"])
-    for node in nodes:
-        node.must(page["sh", "crm-node"])
-        (node.tree / "etc/csync2.cfg").write_text(CSYNC2)
-        (node.tree / "etc/csync2.key").write_text("secret" * 10 + "\n")
-        (node.tree / "etc/corosync/corosync.conf").write_text(CONFIG)
-        node.must("systemctl start csync2.socket; crm cluster start")
+    start_cluster(nodes)
     check_no_device(arbiter, nodes)
-    first.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]")
-    first.must("crm configure property stonith-enabled=false; crm configure primitive dummy ocf:pacemaker:Dummy")
-    second.wait_says("crm_mon -1", "dummy.*Started")
 
     first.must(page["sh", "crm-init"])
     check_device(arbiter, nodes)

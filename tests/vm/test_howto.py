@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The commands of docs/howto/nodes.md and docs/howto/replace-arbiter.md, taken from their text. pcs manages the nodes,
 which have Debian's corosync and Pacemaker. The arbiter runs no pcsd."""
-import re
 import shutil
 
 from lab.guides import blocks
-from vm.machines import ADDRESSES, check, in_turn, reboot
-from vm.managers import tree
+from vm.machines import ADDRESSES, check, reboot
+from vm.managers import invite, join, service_history, tree, wait_votes
 from vm.trees import PACKAGES
 
 NEW_CA = """systemctl stop corosync-qnetd
@@ -33,29 +32,6 @@ def install(machines):
     nodes[0].must("pcs property set stonith-enabled=false; pcs resource defaults update resource-stickiness=100")
     nodes[0].must("pcs resource create dummy ocf:pacemaker:Dummy state=/run/dummy.state --wait=300")
     return arbiter, nodes
-
-
-def invite(arbiter, command):
-    return re.findall(r"code (\S+)$", arbiter.must(command), re.M)
-
-
-def wait_votes(nodes, votes):
-    for node in nodes:
-        node.wait_says("corosync-quorumtool -s", f"Expected votes: +{votes}$", f"Total votes: +{votes}$")
-
-
-def join(nodes, command, codes, votes, consent="--yes"):
-    for node, code in zip(nodes, codes, strict=True):
-        text = node.must(in_turn(command, node is nodes[-1], consent, code))
-    check(f"The cluster has {votes} of {votes} votes.\n" in text, "the last node counts the votes", text)
-    wait_votes(nodes, votes)
-
-
-def service_history(nodes):
-    """What changes if a daemon restarts, or the resource is stopped or moved."""
-    return [
-        node.run("systemctl show -p MainPID corosync pacemaker; stat -c %i,%z /run/dummy.state")[1] for node in nodes
-    ]
 
 
 def add_and_remove(arbiter, nodes):
