@@ -14,7 +14,7 @@
 #define STALL_MS 90000
 /*
  * During an outage, at most one failure is logged per minute. Otherwise a restart loop would push the
- * outage's first lines out of the log.
+ * outage's first lines out of the log. The failure that begins an outage is always logged.
  */
 #define FAILURE_PAUSE_S 60
 #define FIELDS_SIZE (2 * SERVICES_TEXT_SIZE)
@@ -86,16 +86,28 @@ static void log_service(struct update *update, const struct service_summary *ser
         log_state(update, service_state_names[state], service->name, node);
 }
 
+/* Returns whether the service is down, and the log says so already. */
+static bool is_still_down(const struct update *update, const struct service_summary *service)
+{
+    const char *logged = json_string_value(json_object_get(update->log->states, service->name));
+
+    if (logged == NULL || service_state(update->report, service, update->context) != SERVICE_DOWN)
+        return false;
+    return text_starts_with(logged, service_state_names[SERVICE_DOWN]) ||
+           text_starts_with(logged, "unplaced");
+}
+
 static void log_failure(struct update *update, const struct service_failure *failure)
 {
     const struct service_summary *service = &update->report->summaries[failure->summary];
-    bool is_down = service_state(update->report, service, update->context) == SERVICE_DOWN;
     char fields[FIELDS_SIZE];
     int64_t logged;
 
     snprintf(fields, sizeof(fields), "%s\t%s", service->name, update->report->nodes[failure->node].name);
     logged = json_integer_value(json_object_get(update->log->failures, fields));
-    if (failure->time == logged || (is_down && llabs(failure->time - logged) < FAILURE_PAUSE_S))
+    if (failure->time == logged)
+        return;
+    if (is_still_down(update, service) && llabs(failure->time - logged) < FAILURE_PAUSE_S)
         return;
     json_object_set_new(update->log->failures, fields, json_integer(failure->time));
     text_append(update->lines, "%" PRId64 " failed\t%s\t%" PRId64 "\t%" PRIu32 "\n", update->wall_ms, fields,
