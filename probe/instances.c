@@ -5,8 +5,10 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
+#include "common/base/hash.h"
 #include "probe/pacemaker.h"
 
 #define DEFAULT_TIMEOUT_S 20 /* Pacemaker's default for any operation */
@@ -47,14 +49,31 @@ static long long shortest_monitor_s(const xmlNode *history)
     return (shortest_ms + 999) / 1000;
 }
 
+/* Returns a positive number that changes when another operation succeeds, or a failed monitor recovers. */
+static int digest_successes(const xmlNode *history)
+{
+    uint64_t digest = HASH_START;
+
+    for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
+        const char *call = xml_attribute(operation, "call"),
+                   *time = xml_attribute(operation, "last-rc-change");
+
+        if (has_succeeded(operation)) {
+            digest = hash_bytes(digest, call, strlen(call));
+            digest = hash_bytes(digest, time, strlen(time));
+        }
+    }
+    return (int)(digest % INT32_MAX) + 1;
+}
+
 static void make_key(const xmlNode *resource, const xmlNode *node, char key[KEY_SIZE])
 {
     snprintf(key, KEY_SIZE, "%s %s", resource_id(resource).text, xml_attribute(node, "name"));
 }
 
 /*
- * Returns a new object that maps each pair of resource and node (see make_key()) to its shortest monitor
- * interval in seconds.
+ * Returns a new object that maps each monitored pair of resource and node (see make_key()) to an object with
+ * the instance's members monitor_s and success_id.
  */
 static json_t *map_monitors(const struct state *state)
 {
@@ -68,7 +87,9 @@ static json_t *map_monitors(const struct state *state)
 
         make_key(history, history->parent, key);
         if (interval_s > 0)
-            json_object_set_new(monitors, key, json_integer(interval_s));
+            json_object_set_new(monitors, key,
+                                json_pack("{s:I, s:i}", "monitor_s", (json_int_t)interval_s, "success_id",
+                                          digest_successes(history)));
     }
     xmlXPathFreeNodeSet(histories);
     return monitors;
@@ -207,7 +228,7 @@ json_t *instances_list(const struct state *state)
             json_object_set_new(instance, "unmonitored", json_true());
         make_key(resource, place, key);
         if (set_has(monitors, key))
-            json_object_set(instance, "monitor_s", json_object_get(monitors, key));
+            json_object_update(instance, json_object_get(monitors, key));
         describe_action(state, resource, instance);
         json_array_append_new(instances, instance);
     }

@@ -191,6 +191,8 @@ struct service {
     bool is_unmanaged;
     /* The shortest interval of the monitors that check this instance now; 0 if there is none. */
     uint32_t monitor_s;
+    /* A number that changes with each new successful result of the instance, or 0 if there is none. */
+    int success_id;
     /* The timeout of the start or promotion that is in flight. */
     uint32_t timeout_s;
 

@@ -86,6 +86,7 @@ static bool read_instance_state(json_t *json, struct service *instance)
     if (json_unpack(json, "{s?s, s?b, s?b}", "action", &action, "failed", &has_failed, "unmonitored",
                     &is_unmonitored) != 0 ||
         json_unpack(json, "{s?i, s?i}", "monitor_s", &monitor_s, "timeout_s", &timeout_s) != 0 ||
+        json_unpack(json, "{s?i}", "success_id", &instance->success_id) != 0 ||
         !text_parse_choice(action, actions, &index) || monitor_s < 0 || timeout_s < 0)
         return false;
     if (has_failed)

@@ -20,6 +20,8 @@
  *     stopped_on      the node of the last of those
  *     often_until_ms  until when the service counts as stopping often
  *     instances       for each running instance, since when it is unproven; or true if it is proven
+ *     success_ids     for each instance, its success_id when it was last seen to run
+ *     refuted_ids     for each instance, its success_id before its latest failure (rule 6 in tracker.h)
  *     deadlines       when the start and the promotion of each of the service's resources time out
  *     is_forfeited    see rule 4 in tracker.h
  *     waits           the milliseconds spent waiting for each service's operations
@@ -239,11 +241,27 @@ static void follow_running_instance(struct step *step, struct service *instance)
     }
 }
 
+/* Applies rule 6 of tracker.h: a result from before a failure does not show that the instance runs. */
+static void keep_failure(const struct notes *notes, struct service *instance)
+{
+    char key[2 * SERVICES_NAME_SIZE];
+
+    snprintf(key, sizeof(key), "%s %" PRIx64, instance->name, instance->node_bit);
+    if (instance->state == INSTANCE_FAILED && (notes->suspect_nodes & instance->node_bit) != 0)
+        set(child(notes->entry, "refuted_ids"), key, get(child(notes->entry, "success_ids"), key, 0));
+    if (instance->state != INSTANCE_RUNNING || instance->success_id == 0)
+        return;
+    set(child(notes->entry, "success_ids"), key, instance->success_id);
+    if (instance->success_id == get(json_object_get(notes->entry, "refuted_ids"), key, 0))
+        instance->state = INSTANCE_FAILED;
+}
+
 static void follow_instance(struct step *step, struct service *instance)
 {
     bool has_issue = step->report->summaries[instance->summary].issue != SERVICES_NO_INDEX;
     json_t *entry = step->notes[instance->summary].entry;
 
+    keep_failure(&step->notes[instance->summary], instance);
     if (instance->monitor_s > 0)
         set(entry, "monitor_s", step->notes[instance->summary].monitor_s);
     if (!has_issue)

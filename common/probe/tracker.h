@@ -21,6 +21,9 @@
  *    after it had run. Proxmox VE lists no failures, and a guest's reboot looks like a crash. So an HA guest
  *    must have restarted SERVICES_GUEST_RESTARTS_MANY times on one node. This lasts until the service has not
  *    stopped for SERVICES_STOPS_CALM_S.
+ * 6. An instance that has failed stays failed until it has a new successful result. If the failure-timeout
+ *    passes while Pacemaker is busy with a slow action, Pacemaker 2.1.5 shows the dead instance as started
+ *    again, and never recovers it: the monitor keeps failing, but reports only changes.
  */
 #ifndef QUORATE_COMMON_PROBE_TRACKER_H
 #define QUORATE_COMMON_PROBE_TRACKER_H

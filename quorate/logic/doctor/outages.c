@@ -366,6 +366,11 @@ static void say_overdue(const struct facts *facts, const struct service *issue, 
     else
         SAY(f->what, "%s %s: it has been waiting for %s.", name.text, state, waited.text);
     remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_mon -1rf"));
+    if (!facts->proxmox.is_here && report->summaries[issue->summary].nodes[INSTANCE_FAILED] != 0)
+        remedy_add(f,
+                   "If that shows it as running, Pacemaker has forgotten the failure: run `crm_resource "
+                   "--refresh -r %s`.",
+                   words_shell(issue->name).text);
     if (awaited == SERVICES_NO_INDEX ||
         findings_is_silenced(facts, findings_check_name(CHECK_SERVICE_PENDING),
                              report->summaries[awaited].name))

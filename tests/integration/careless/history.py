@@ -136,6 +136,14 @@ def _wrong_places(record, host, service):
             yield f"lacks the move of {service} to {min(places)} at {start:.0f} s"
 
 
+def _is_repeated(record, time, node, service):
+    """Returns whether a monitor has only found the same dead instance again. Pacemaker is not told of that."""
+    earlier = [when for when, *where in record.failures if where == [node, service] and when < time]
+    if not earlier or any(name == service and earlier[-1] - 2 <= when <= time - 2 for when, name in record.stops):
+        return False
+    return not any(node in _places(one, service) for one in record.between(earlier[-1], time))
+
+
 def _missing_failures(record, host, service):
     logged = [one for one in record.entries[host] if (one.name, one.service) == ("service_failed", service)]
     for time, node, name in record.failures:
@@ -152,6 +160,8 @@ def _missing_failures(record, host, service):
         is_gone = any(node not in one.recorders or (one.is_split and node != host) for one in soon)
         if is_gone or any(abs(when - time) <= PROBE_S for when in record.cleanups):
             record.excuses["a failure that Pacemaker forgot before the next probe"] += 1
+        elif _is_repeated(record, time, node, service):
+            record.excuses["a failure that a monitor has found again"] += 1
         else:
             yield f"lacks the failure of {service} on {node} at {time:.0f} s"
 

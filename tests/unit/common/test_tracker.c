@@ -128,6 +128,26 @@ TEST(failed_service_stays_unproven_across_a_restart_of_the_manager)
     assert_string_equal(state_at(130, RUNS(INSTANCE(n1, 10))), "unproven");
 }
 
+#define WITH(members) RUNS("{'name': 'db', 'node': 'n3', 'monitor_s': 10, " members "}")
+
+TEST(failed_instance_stays_failed_until_it_has_a_new_successful_result)
+{
+    answer(100, WITH("'success_id': 7"));
+    answer(110, WITH("'success_id': 7, 'failed': true") FAILED(n3, 108));
+    answer(140, WITH("'success_id': 7"));
+    assert_string_equal(state_at(240, WITH("'success_id': 7")), "down");
+    assert_string_equal(state_at(250, WITH("'success_id': 8")), "unproven");
+    assert_string_equal(state_at(275, WITH("'success_id': 8")), "running");
+}
+
+TEST(instance_whose_monitor_recovers_by_itself_runs_when_the_failure_expires)
+{
+    answer(100, WITH("'success_id': 7"));
+    answer(110, WITH("'success_id': 8, 'failed': true") FAILED(n3, 108));
+    answer(140, WITH("'success_id': 8"));
+    assert_string_equal(state_at(165, WITH("'success_id': 8")), "running");
+}
+
 TEST(good_recovery_with_an_hourly_monitor_is_no_outage)
 {
     assert_string_equal(state_at(105, RUNS(INSTANCE(n1, 3600)) FAILED(n1, 103)), "unproven");
