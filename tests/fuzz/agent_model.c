@@ -83,7 +83,6 @@ static void begin_session(struct agent_model *model, const struct wire_message *
         assert(model->vote.cast != AGENT_CAST_YES && model->vote.done >= model->vote.polled);
     }
     line->ours = (heard->present & WIRE_HAS_LEASE) != 0;
-    line->lease_ms = model->config->timing.lease_ms;
     if (line->ours && heard->u.init_reply.lease.lease_ms < line->lease_ms)
         line->lease_ms = heard->u.init_reply.lease.lease_ms;
     line->heard_until_ms = line->init_sent_ms + line->lease_ms;
@@ -143,6 +142,8 @@ static void check_init(struct agent_model *model)
     assert(message.u.init.heartbeat_ms == model->config->timing.heartbeat_ms);
     assert(message.u.init.lease.lease_ms == model->config->timing.lease_ms);
     line->init_sent_ms = model->now_ms;
+    /* The arbiter goes by the lease in INIT, even if a reload changes the setting before it has replied. */
+    line->lease_ms = message.u.init.lease.lease_ms;
     /* The vote of the previous arbiter must be withdrawn before the agent sends INIT to another one. */
     if (model->grant.ack && model->grant.group == 0 && strcmp(model->grant.host, line->host) != 0) {
         model->grant.ack = false;
