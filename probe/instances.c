@@ -7,12 +7,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <time.h>
 
 #include "common/base/hash.h"
 #include "probe/pacemaker.h"
 
 #define DEFAULT_TIMEOUT_S 20 /* Pacemaker's default for any operation */
 #define KEY_SIZE (2 * SERVICES_TEXT_SIZE)
+#define HISTORIES "/*/node_history/node/resource_history"
+/* A fail count that has been raised this long after a monitor's failure is about a later failure. */
+#define COUNT_DELAY_S 30
 
 /* ---- the history of operations ---- */
 
@@ -77,7 +81,7 @@ static void make_key(const xmlNode *resource, const xmlNode *node, char key[KEY_
  */
 static json_t *map_monitors(const struct state *state)
 {
-    xmlNodeSet *histories = xml_select(state->status, "/*/node_history/node/resource_history");
+    xmlNodeSet *histories = xml_select(state->status, HISTORIES);
     json_t *monitors = json_object();
 
     for (int i = 0; i < histories->nodeNr; i++) {
@@ -120,7 +124,7 @@ static void correct_role(const struct state *state, const xmlNode *place, const 
 
 void instances_correct_roles(const struct state *state)
 {
-    xmlNodeSet *pending = xml_select(state->status, "/*/node_history/node/resource_history/*[@call='-1']");
+    xmlNodeSet *pending = xml_select(state->status, HISTORIES "/*[@call='-1']");
 
     for (int i = 0; i < pending->nodeNr; i++) {
         const char *id = xml_attribute(pending->nodeTab[i]->parent, "id");
@@ -269,25 +273,64 @@ static const xmlNode *find_resource(const struct state *state, const xmlNode *hi
     return NULL;
 }
 
+/*
+ * Returns when a recurring monitor has failed, in seconds since 1970. Returns 0 unless that monitor is the
+ * latest of the resource's failed actions on the node. crm_mon also lists degraded results among those.
+ */
+static long long monitor_failure_time(const struct state *state, const xmlNode *history)
+{
+    const xmlNode *failure =
+        xml_first(state->status,
+                  "/*/failures/failure[@node='%s' and @op_key=concat('%s_', @task, '_', @interval)]"
+                  "[last()][@interval > 0 and @exitcode != 190 and @exitcode != 191]",
+                  xml_attribute(history->parent, "name"), xml_attribute(history, "id"));
+    struct tm fields = {0};
+
+    if (strptime(xml_attribute(failure, "last-rc-change"), "%F %T", &fields) == NULL)
+        return 0;
+    return timegm(&fields);
+}
+
+/*
+ * Returns the time of the resource's latest failure on the node in seconds since 1970, or 0 if there is none.
+ *
+ * Only the designated controller (DC) counts failures, so a monitor that fails just after the DC has died is
+ * never counted. We therefore prefer the monitor's own time. We do so even if the failure has been counted a
+ * moment later, because a second time would look like a second failure. Other actions are dated by their
+ * beginning, so for those we need the time of the count.
+ */
+static long long failure_time(const struct state *state, const xmlNode *history)
+{
+    long long found = monitor_failure_time(state, history), counted = history_last_failure(history);
+
+    if (xml_attribute(history, "fail-count")[0] != '\0' && counted > found + COUNT_DELAY_S)
+        return counted;
+    return found;
+}
+
 json_t *instances_list_failures(const struct state *state)
 {
+    xmlNodeSet *histories = xml_select(state->status, HISTORIES);
     json_t *failures = json_array();
 
-    for (int i = 0; i < state->failures->nodeNr; i++) {
-        const xmlNode *history = state->failures->nodeTab[i], *resource = find_resource(state, history);
+    for (int i = 0; i < histories->nodeNr; i++) {
+        const xmlNode *history = histories->nodeTab[i];
+        long long time = failure_time(state, history);
+        const xmlNode *resource = time != 0 ? find_resource(state, history) : NULL;
         json_t *failure;
 
-        if (resource == NULL || history_last_failure(history) == 0)
+        if (resource == NULL)
             continue;
         failure = json_object();
         answer_set(failure, "name", resource_service(resource).text);
         answer_set(failure, "node", host_name(state, history->parent));
-        json_object_set_new(failure, "time", json_integer(history_last_failure(history)));
+        json_object_set_new(failure, "time", json_integer(time));
         json_object_set_new(failure, "start", json_boolean(has_failed_start(history)));
         if (has_hung(state, history))
             json_object_set_new(failure, "timeout_s",
                                 json_integer(operation_timeout_s(state, resource, "monitor")));
         json_array_append_new(failures, failure);
     }
+    xmlXPathFreeNodeSet(histories);
     return failures;
 }

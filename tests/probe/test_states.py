@@ -394,6 +394,42 @@ def test_failure_is_listed_with_its_time(probe):
     assert failures == [{"name": "db", "node": "n1", "time": 1700000000, "start": False}]
 
 
+_THEN = 1700000000
+
+
+def _monitor_returns(code, when=_THEN):
+    result = f'<lrm_rsc_op id="db_monitor_10000" rc-code="{code}" last-rc-change="{when}"/>'
+    return f"cibadmin --modify -o status -X '{result}'"
+
+
+@_cases(
+    never_counted=([_monitor_returns(7)], [_THEN]),
+    counted_a_second_later=([_monitor_returns(7), *_has_failed(1, _THEN + 1)], [_THEN]),
+    only_an_earlier_one_counted=([_monitor_returns(7), *_has_failed(1, _THEN - 20)], [_THEN]),
+    later_one_counted=([_monitor_returns(7), *_has_failed(2, _THEN + 60)], [_THEN + 60]),
+    stop_fails_too=(
+        [_monitor_returns(7), f"{INJECT} -i db_stop_0@n1=1", _set(1, "last-failure-db#stop_0", _THEN + 9)],
+        [_THEN + 9],
+    ),
+    wrong_role=([_monitor_returns(8)], [_THEN]),
+    degraded=([_monitor_returns(190)], []),
+    expired=([_monitor_returns(7), "crm_resource -r db --meta -p failure-timeout -v 60"], []),
+)
+def test_failed_monitor_has_one_time_whether_or_not_it_was_counted(probe, case):
+    failures = probe(MONITORED + dummy("d"), then=case[0])["failures"]
+    assert [(one["name"], one["time"]) for one in failures] == [("db", when) for when in case[1]]
+
+
+def test_success_id_changes_only_with_a_new_successful_result(probe):
+    def success_id(*then):
+        date_start = f"""cibadmin --modify -o status -X '<lrm_rsc_op id="db_last_0" last-rc-change="{_THEN}"/>'"""
+        return probe(MONITORED, then=[date_start, *then])["services"][0]["success_id"]
+
+    first = success_id(_monitor_returns(0))
+    assert success_id(_monitor_returns(0), f"{INJECT} -i db_monitor_10000@n1=7") == first
+    assert success_id(_monitor_returns(0, _THEN + 20)) != first
+
+
 def test_failure_by_a_hung_monitor_has_its_timeout(probe):
     time_out = """cibadmin --modify -o status -X '<lrm_rsc_op id="db_monitor_10000" op-status="2" rc-code="1"/>'"""
     answer = probe(MONITORED.replace('"10s"', '"10s" timeout="45s"'), then=[time_out, *_has_failed(1)])

@@ -70,6 +70,43 @@ def test_slow_start_is_an_outage_unless_it_is_accepted(lab):
     wait_says(one, "db went down.", "db runs again on n2", command="log")
 
 
+@pytest.mark.parametrize("recovers", [True, False], ids=["recovers_by_itself", "stays_dead"])
+def test_failure_expires_during_a_slow_start(lab, recovers):
+    """Pacemaker is too busy to recover db, and then forgets the failure. The status follows what db really does."""
+    slow = _with_operation('name="start" interval="0" timeout="10min"').replace('"db"', '"slow"').replace('"op"', '"s"')
+    _, manager, one, two = _start(lab, _with_operation('name="monitor" interval="2s"') + slow)
+    state = next(admin.root(two, "/run").glob("*-db.state"))
+    _run(one, "crm_resource -r db --meta -p failure-timeout -v 20")
+    _run(one, "crm_resource -r slow --meta -p target-role -v Stopped")
+    _run(one, "crm_resource --wait")
+    _run(one, "crm_resource -r slow -p op_sleep -v 50")
+    _run(one, "crm_resource -r slow --meta -d target-role")
+    wait_says(one, "is starting slow")
+    state.unlink()
+    wait_says(one, "db has failed on n2")
+    if recovers:
+        state.touch()
+    wait_for("the slow start", lambda: manager.is_idle([1, 2]), 2 * WAIT_S)
+    if not manager.runs_on(2):
+        wait_for("the outage", lambda: "db is down." in doctor.quorate(one, "status").out, 3 * WAIT_S)
+        doctor.follow(one, doctor.wait_finding(one, "service_down"), "crm_resource")
+    wait_says(one, "db runs again on n2", command="log")
+    assert manager.runs_on(2)
+
+
+def test_failure_without_a_controller_is_logged_once(lab):
+    """db fails just after the designated controller has lost power, so Pacemaker does not count the failure."""
+    cluster, manager, one, two = _start(lab, _with_operation('name="monitor" interval="1s"'))
+    controller, survivor = (one, two) if "n1" in _run(one, "crmadmin --dc_lookup") else (two, one)
+    manager.move(survivor.id)
+    _run(one, "crm_resource --wait")
+    controller.power_off()
+    next(admin.root(survivor, "/run").glob("*-db.state")).unlink()
+    cluster.wait_quorate([survivor.id])
+    wait_says(survivor, f"db runs again on n{survivor.id}", command="log")
+    assert admin.quorate(survivor, "log", "--format=json").out.count('"service_failed"') == 1
+
+
 def test_outage_without_manager__is_reported_when_no_node_runs_one(lab):
     """Pacemaker is stopped on one node, and then on the other."""
     _, manager, one, two = _start(lab)
