@@ -137,7 +137,10 @@ def _wrong_places(record, host, service):
 
 
 def _is_repeated(record, time, node, service):
-    """Returns whether a monitor has only found the same dead instance again. Pacemaker is not told of that."""
+    """Returns whether a monitor has only found the same dead instance again. Pacemaker is not told of that.
+
+    This excuses neither the first failure nor the interruption, and it ends when the instance stops or works.
+    """
     earlier = [when for when, *where in record.failures if where == [node, service] and when < time]
     if not earlier or any(name == service and earlier[-1] - 2 <= when <= time - 2 for when, name in record.stops):
         return False

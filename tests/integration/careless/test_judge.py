@@ -127,6 +127,15 @@ def test_history_must_have_a_failure_unless_a_cleanup_has_erased_it():
     assert (_wrong_entries(day, []), day.excuses.total()) == ([], 1)
 
 
+def test_dead_instance_that_is_found_again_needs_its_first_failure_and_its_interruption():
+    day = _day(lambda time: 100 <= time < 190, failures=[(102, "n1", "db"), (170, "n1", "db")])
+    first, interruption = history.Entry(102, "service_failed", "db", "n1"), _up(102, 195)
+    assert (_wrong_entries(day, [first, interruption]), day.excuses.total()) == ([], 1)
+    assert _wrong_entries(day, [first]) == _wrong_entries(day, [interruption]) == ["lacks"]
+    day.stops = [(130, "db")]
+    assert _wrong_entries(day, [first, interruption]) == ["lacks"]
+
+
 def test_an_unexplained_outage_needs_an_urgent_message_in_time():
     late = [_message(200, "high", "degraded"), _message(400)]
     assert list(judge.missing_alarms(_day(lambda time: time >= 100, messages=late)))
