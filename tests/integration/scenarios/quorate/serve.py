@@ -94,6 +94,21 @@ def test_serve_node__metrics_and_health_follow_a_failing_corosync(lab):
     wait_gone(pid, _NOTICED_S)
 
 
+def test_serve_without_arbiter__old_connection_test_is_not_used(lab):
+    """The page has tested the connection while all was well. That result must not outlive the connection."""
+    arbiter, cluster = our_cluster(lab)
+    serve = Serve(lab, cluster.nodes[1].host, "lan", 1)
+    wait_for("good health", lambda: serve.ask("health")[0] == 200, _NOTICED_S)
+    arbiter.kill()
+
+    def has_finding():
+        findings = serve.status()["findings"]
+        assert "can reach its arbiter" not in json.dumps(findings)
+        return any(finding["name"] == "arbiter" for finding in findings)
+
+    wait_for("the finding", has_finding, _NOTICED_S)
+
+
 def _refused(host):
     """Command lines that it does not take."""
     for options, words in (
