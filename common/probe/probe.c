@@ -165,10 +165,12 @@ uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_
     }
     record = take_answer(&run, err, start_ms, report);
     report->digest = hash_bytes_32(q_buf_bytes(&run.output), run.output.size);
-    remember(&run.output, record,
-             (struct header){.answered_ms = start_ms,
-                             .until_ms = start_ms + 2 * took_ms + pause_ms + OVERDUE_MS,
-                             .answer_size = run.output.size});
+    /* If another process has overtaken our probe, saving our answer would bring an old state back. */
+    if (!tracker_has_later_answer(record, start_ms))
+        remember(&run.output, record,
+                 (struct header){.answered_ms = start_ms,
+                                 .until_ms = start_ms + 2 * took_ms + pause_ms + OVERDUE_MS,
+                                 .answer_size = run.output.size});
     json_decref(record);
     q_buf_fini(&run.output);
     return (uint32_t)pause_ms;

@@ -241,14 +241,19 @@ static void follow_running_instance(struct step *step, struct service *instance)
     }
 }
 
-/* Applies rule 6 of tracker.h: a result from before a failure does not show that the instance runs. */
+/*
+ * Applies rule 6 of tracker.h: a result from before a failure does not show that the instance runs. Answers
+ * can arrive out of order, so a failure refutes only a result that is listed beside it, and only once.
+ */
 static void keep_failure(const struct notes *notes, struct service *instance)
 {
+    bool has_just_failed =
+        instance->state == INSTANCE_FAILED && (notes->failed_nodes & instance->node_bit) != 0;
     char key[2 * SERVICES_NAME_SIZE];
 
     snprintf(key, sizeof(key), "%s %" PRIx64, instance->name, instance->node_bit);
-    if (instance->state == INSTANCE_FAILED && (notes->suspect_nodes & instance->node_bit) != 0)
-        set(child(notes->entry, "refuted_ids"), key, get(child(notes->entry, "success_ids"), key, 0));
+    if (has_just_failed && instance->success_id == get(json_object_get(notes->entry, "success_ids"), key, 0))
+        set(child(notes->entry, "refuted_ids"), key, instance->success_id);
     if (instance->state != INSTANCE_RUNNING || instance->success_id == 0)
         return;
     set(child(notes->entry, "success_ids"), key, instance->success_id);
@@ -633,4 +638,9 @@ void tracker_step(json_t *record, struct services_report *report, uint64_t answe
     if (!report->is_stopped && !report->is_outdated)
         set(record, "current_ms", step.now_ms);
     free(step.notes);
+}
+
+bool tracker_has_later_answer(const json_t *record, uint64_t answered_ms)
+{
+    return get(record, "answered_ms", 0) > (int64_t)answered_ms;
 }

@@ -22,8 +22,8 @@
  *    must have restarted SERVICES_GUEST_RESTARTS_MANY times on one node. This lasts until the service has not
  *    stopped for SERVICES_STOPS_CALM_S.
  * 6. An instance that has failed stays failed until it has a new successful result. If the failure-timeout
- *    passes while Pacemaker is busy with a slow action, Pacemaker 2.1.5 shows the dead instance as started
- *    again, and never recovers it: the monitor keeps failing, but reports only changes.
+ *    passes while Pacemaker is busy with a slow action, versions 2.1.5 and 3.0.0 show the dead instance as
+ *    started again, and never recover it: the monitor keeps failing, but reports only changes.
  */
 #ifndef QUORATE_COMMON_PROBE_TRACKER_H
 #define QUORATE_COMMON_PROBE_TRACKER_H
@@ -39,5 +39,8 @@
  * same report.
  */
 void tracker_step(json_t *record, struct services_report *report, uint64_t answered_ms, int64_t wall_s);
+
+/* Returns whether the record has an answer from after this monotonic time. Failed probes do not count. */
+bool tracker_has_later_answer(const json_t *record, uint64_t answered_ms);
 
 #endif

@@ -148,6 +148,16 @@ TEST(instance_whose_monitor_recovers_by_itself_runs_when_the_failure_expires)
     assert_string_equal(state_at(165, WITH("'success_id': 8")), "running");
 }
 
+TEST(late_answer_with_a_failure_does_not_refute_the_recovery)
+{
+    answer(100, WITH("'success_id': 7"));
+    answer(112, WITH("'success_id': 8"));
+    answer(110, WITH("'success_id': 7, 'failed': true") FAILED(n3, 108));
+    answer(111, WITH("'success_id': 8, 'failed': true") FAILED(n3, 108));
+    answer(115, WITH("'success_id': 8"));
+    assert_string_equal(state_at(140, WITH("'success_id': 8")), "running");
+}
+
 TEST(good_recovery_with_an_hourly_monitor_is_no_outage)
 {
     assert_string_equal(state_at(105, RUNS(INSTANCE(n1, 3600)) FAILED(n1, 103)), "unproven");

@@ -55,6 +55,26 @@ def test_history_of_200_guests_survives_a_power_cut(lab):
     wait_says(two, "n2 lost quorum.", "and 194 more run again on n1", "crashed or lost power", command="log")
 
 
+def test_slow_answer_does_not_bring_back_an_old_failure(lab):
+    """One status's probe sees db fail, but answers only after another has seen db run again."""
+    one = lab.cluster(nodes=3, device=False).nodes[1]
+    doctor.own_etc(one)
+    old = {
+        "manager": "Pacemaker",
+        "nodes": [{"name": "n1"}],
+        "services": [{"name": "db", "node": "n1", "failed": True}],
+        "issues": [{"name": "db", "cause": "starting"}],
+    }
+    set_probe(one, f"touch /run/held; while [ -e /run/held ]; do sleep 0.1; done; echo '{json.dumps(old)}'; exit")
+    slow = one.host.start([program("quorate/quorate", "ours"), "status", "--timeout=60"], log="slow")
+    wait_for("the slow probe", admin.root(one, "/run/held").exists, WAIT_S)
+    _set_services(one, running=["db"])
+    wait_says(one, "runs db")
+    admin.root(one, "/run/held").unlink()
+    wait_for("the slow answer", lambda: "db has failed" in slow.text(), WAIT_S)
+    assert "db has failed" not in doctor.quorate(one, "status").out
+
+
 def test_history_is_written_by_the_sender_without_our_device(lab):
     """A cluster without a device has a history too, if it sends notifications. It runs no hooks."""
     one = lab.cluster(nodes=3, device=False).nodes[1]
