@@ -40,6 +40,8 @@ _OVERDUE = 30 * SECOND
 _EXTENDED_LEASE = 300 * SECOND
 _EXTENDED_DELAY = 10 * SECOND
 """The survivor gets its extended lease when the arbiter has not heard the other node for this long."""
+_HANG_NOTICED = 4100 * MS
+"""Our device polls its core once a second, and leaves the arbiter when a poll has gone unanswered for 3.1 s."""
 _ECHO_INTERVAL = SECOND // 2
 _COMPARISON_MARGIN_S = 1
 """The mixes of a seed do not have their timers in the same phase."""
@@ -83,6 +85,10 @@ class Record:
     def ring_change_ns(self):
         """token + consensus."""
         return (self.config.token_timeout_ms + self.config.consensus_ms) * MS
+
+    @property
+    def quorum(self):
+        return (self.config.nodes + self.config.device_votes) // 2 + 1
 
     def outages_of(self, subject, *kinds):
         """Of these kinds, or of any."""
@@ -237,11 +243,23 @@ def _upstream_core_half_deaf(record, node, _, at_ns):
     return record.core != "ours" and _one_way_loss_on_lan(record, at_ns) and _is_frozen(record, node, at_ns)
 
 
+def _may_still_vote(record, node, at_ns):
+    """Whether our device's lease can have outlasted a long pause of its core, in a ring that is quorate without it.
+
+    The device renews its lease until it notices the pause, and the lease is shorter than token + consensus."""
+    if len(record.belief(node, at_ns).members) < record.quorum:
+        return False
+    limit_ns = _HANG_NOTICED + record.ring_change_ns
+    return all(at_ns < pause.start_ns + limit_ns for pause in _long_pauses(record, node, at_ns))
+
+
 def _upstream_core_woke(record, node, _, at_ns):
     """Upstream's core shows its old quorum when it wakes from a long pause. It may first wait for the token, and then
-    gathers for one consensus timeout, or two if a node is missing. That is no excuse for our device, whose lease has
+    gathers for one consensus timeout, or two if a node is missing. That is no excuse for our device once its lease has
     run out."""
-    if record.core == "ours" or record.casts_vote(node, at_ns):
+    if record.core == "ours":
+        return False
+    if record.casts_vote(node, at_ns) and not _may_still_vote(record, node, at_ns):
         return False
     limit_ns = record.ring_change_ns + record.config.consensus_ms * MS
     return any(_within(record, node, pause.end_ns, limit_ns, at_ns) for pause in _long_pauses(record, node, at_ns))
@@ -354,7 +372,6 @@ def _partitions_with_votes(record, at_ns):
     contacts = {
         node: frozenset(other for other in running if not {(node, other), (other, node)} <= failed) for node in running
     }
-    quorum = (config.nodes + config.device_votes) // 2 + 1
     found = {}
     for nodes in set(contacts.values()):
         if any(contacts[node] != nodes for node in nodes) or failed & set(itertools.permutations(nodes, 2)):
@@ -362,8 +379,8 @@ def _partitions_with_votes(record, at_ns):
         vote_depends_on = {(ARBITER, "arbiter")}.union(
             *({(node, "device"), (node, ARBITER), (ARBITER, node)} for node in nodes)
         )
-        if len(nodes) + (0 if failed & vote_depends_on else config.device_votes) >= quorum:
-            found[nodes] = len(nodes) < quorum
+        if len(nodes) + (0 if failed & vote_depends_on else config.device_votes) >= record.quorum:
+            found[nodes] = len(nodes) < record.quorum
     return found
 
 

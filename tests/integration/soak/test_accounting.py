@@ -113,6 +113,20 @@ def examples():
         False,
         {"an upstream core that wakes from a pause": 3, "split_brain_s": 2},
     )
+    briefly = outage("paused", (2, "core"), 10, 18) + apart(1, 2, 10)
+    yield (
+        "or while its lease can have outlasted the pause",
+        record(briefly, winner, alone(2, 22, False), core=UPSTREAM, votes=[(ns(1), 2, True)]),
+        False,
+        {"an upstream core that wakes from a pause": 2.7, "split_brain_s": 1.3},
+    )
+    gains, loses = alone(1, 9, False) + answer(16.6, "1", True), alone(2, 9, True) + answer(20, "2", False)
+    yield (
+        "which excuses no quorum that depends on that vote",
+        record(briefly, gains, loses, core=UPSTREAM, votes=[(ns(1), 2, True)]),
+        False,
+        {"split_brain_s": 2},
+    )
     whole, without_2, healed = (
         ring(at, members) + answer(at, members, True) for at, members in ((2, "1,2,3"), (16.6, "1,3"), (53, "1,2,3"))
     )
