@@ -158,6 +158,14 @@ TEST(late_answer_with_a_failure_does_not_refute_the_recovery)
     assert_string_equal(state_at(140, WITH("'success_id': 8")), "running");
 }
 
+TEST(answer_is_overtaken_only_by_a_later_probe_that_has_succeeded)
+{
+    answer(100, RUNS(INSTANCE(n1, 10)));
+    answer(110, "'problem': 'The probe has failed.'");
+    assert_true(tracker_has_later_answer(record, 99000));
+    assert_false(tracker_has_later_answer(record, 100000));
+}
+
 TEST(good_recovery_with_an_hourly_monitor_is_no_outage)
 {
     assert_string_equal(state_at(105, RUNS(INSTANCE(n1, 3600)) FAILED(n1, 103)), "unproven");
