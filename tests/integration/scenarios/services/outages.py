@@ -87,7 +87,8 @@ def test_failure_expires_during_a_slow_start(lab, recovers):
     if recovers:
         state.touch()
     wait_for("the slow start", lambda: manager.is_idle([1, 2]), 2 * WAIT_S)
-    if not manager.runs_on(2):
+    assert manager.interruptions(2) == 0, "Pacemaker has recovered db, so it has not forgotten the failure"
+    if not recovers:
         wait_for("the outage", lambda: "db is down." in doctor.quorate(one, "status").out, 3 * WAIT_S)
         doctor.follow(one, doctor.wait_finding(one, "service_down"), "crm_resource")
     wait_says(one, "db runs again on n2", command="log")
