@@ -32,6 +32,12 @@ static bool is_start_or_promotion(const xmlNode *operation)
     return xml_has(operation, "task", "start") || xml_has(operation, "task", "promote");
 }
 
+static bool changes_role(const xmlNode *operation)
+{
+    return is_start_or_promotion(operation) || xml_has(operation, "task", "demote") ||
+           xml_has(operation, "task", "stop");
+}
+
 /*
  * Returns the shortest interval of the monitors that have succeeded since the instance last changed its role,
  * or 0 if there are none. We read the history instead of the configuration, because there Pacemaker has
@@ -122,7 +128,7 @@ static void correct_role(const struct state *state, const xmlNode *place, const 
         xmlSetProp(resource, BAD_CAST "role", BAD_CAST role);
 }
 
-void instances_correct_roles(const struct state *state)
+static void correct_roles(const struct state *state)
 {
     xmlNodeSet *pending = xml_select(state->status, HISTORIES "/*[@call='-1']");
 
@@ -135,6 +141,31 @@ void instances_correct_roles(const struct state *state)
         }
     }
     xmlXPathFreeNodeSet(pending);
+}
+
+/* Marks an instance as failed if its latest operation is a failed change of role. */
+static void restore_failures(const struct state *state)
+{
+    xmlNodeSet *last = xml_select(state->status, HISTORIES "[not(*/@call='-1')]/*[last()]");
+
+    for (int i = 0; i < last->nodeNr; i++) {
+        const xmlNode *operation = last->nodeTab[i], *history = operation->parent;
+        xmlNode *resource;
+
+        if (!changes_role(operation) || has_succeeded(operation))
+            continue;
+        resource = xml_first(state->status, "/*/" SERVICES "[@id='%s' and node/@name='%s']",
+                             xml_attribute(history, "id"), xml_attribute(history->parent, "name"));
+        if (xml_has(resource, "nodes_running_on", "1"))
+            xmlSetProp(resource, BAD_CAST "failed", BAD_CAST "true");
+    }
+    xmlXPathFreeNodeSet(last);
+}
+
+void instances_correct(const struct state *state)
+{
+    correct_roles(state);
+    restore_failures(state);
 }
 
 /* ---- instances ---- */

@@ -377,7 +377,7 @@ static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
         .failures = xml_select(status, "/*/node_history/node/resource_history[@fail-count]"),
         .resources = xml_select(status, "/*/" SERVICES),
         .places = xml_select(status, "/*/" SERVICES "/node")};
-    instances_correct_roles(state);
+    instances_correct(state);
     return 0;
 }
 

@@ -107,13 +107,15 @@ json_t *instances_list(const struct state *state);
 json_t *instances_list_failures(const struct state *state);
 
 /*
- * Corrects the roles in crm_mon's output by the operations that are in flight on each node:
+ * Corrects the instances in crm_mon's output by their latest operations:
  * - A pending operation replaces the record of the last stop. Pacemaker lets it expire with the
  *   failure-timeout. An older monitor result then counts again, and an instance that is only starting
  *   is shown as promoted.
+ * - A failed operation expires in the same way. In maintenance mode no stop or monitor follows it, so a
+ *   dead instance is shown in its former role.
  * - After a live migration, the service is shown as stopping on its new node while the old one cleans up.
  */
-void instances_correct_roles(const struct state *state);
+void instances_correct(const struct state *state);
 
 /* ---- outages.c ---- */
 

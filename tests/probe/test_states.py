@@ -485,12 +485,50 @@ def _in_flight(action, since=2000000000):
     return _PENDING_START.replace("-o status", f'--xpath "{path}"').replace("call-id", f"{attributes} call-id")
 
 
+_PRIMARY_MONITOR = _with_operations(PROMOTABLE, '<op id="m" name="monitor" interval="9s" role="Promoted"/>')
+_EXPIRE = "crm_attribute -N n1 -t rsc_defaults -n failure-timeout -v 30"
+
+
 @_cases(start="start", promote="promote", stop="stop")
 def test_old_monitor_result_does_not_make_a_busy_instance_promoted(probe, case):
-    resources = _with_operations(PROMOTABLE, '<op id="m" name="monitor" interval="9s" role="Promoted"/>')
-    expire = "crm_resource -r db-clone --meta -p failure-timeout -v 30"
-    answer = probe(resources, then=[_set(1, "master-db", 10), SETTLE, expire, _in_flight(case, since=1700000000)])
+    answer = probe(_PRIMARY_MONITOR, then=[_set(1, "master-db", 10), SETTLE, _EXPIRE, _in_flight(case, since=_THEN)])
     assert [(one.get("action"), one["promoted"]) for one in answer["services"]] == [(case, False)]
+
+
+def _expired_failure(action, call=99):
+    """Returns the command that replaces the last operation of db on n1 with a failure that has expired."""
+    result = f'call-id="{call}" op-status="0" rc-code="1"'
+    return _in_flight(action, since=_THEN).replace('call-id="-1" op-status="-1" rc-code="193"', result)
+
+
+@_cases(
+    plain=(MONITORED, "start"),
+    primary=(_PRIMARY_MONITOR, "start"),
+    promotion=(_PRIMARY_MONITOR, "promote"),
+    demotion=(_PRIMARY_MONITOR, "demote"),
+    stop=(MONITORED, "stop"),
+)
+def test_old_monitor_result_does_not_hide_a_failed_action(probe, case):
+    resources, action = case
+    maintenance = "crm_attribute -n maintenance-mode -v true"
+    answer = probe(resources, then=[_set(1, "master-db", 10), SETTLE, _EXPIRE, maintenance, _expired_failure(action)])
+    assert ([one["failed"] for one in answer["services"]], answer["weight"]) == ([True], 0)
+    assert [one["cause"] for one in answer["issues"]] == ["maybe_intended"]
+
+
+def test_failed_action_concerns_only_its_own_instance(probe):
+    answer = probe(
+        f'<clone id="c">{MONITORED}</clone>' + dummy("web"), (1, 2, 3, 4), [_EXPIRE, _expired_failure("start")]
+    )
+    assert [(one["name"], one["node"]) for one in answer["services"] if one["failed"]] == [("db", "n1")]
+
+
+@_cases(
+    newer_monitor=[_expired_failure("start", call=1)],
+    retry=[f"{INJECT} -i db_start_0@n1=1", f"{INJECT} -i db_stop_0@n1=0", f"{INJECT} -i db_start_0@n1=0"],
+)
+def test_later_success_overrides_a_failed_action(probe, case):
+    assert [one["failed"] for one in probe(MONITORED, then=[_EXPIRE, *case])["services"]] == [False]
 
 
 def test_service_runs_while_its_old_node_cleans_up_after_a_live_migration(probe):
