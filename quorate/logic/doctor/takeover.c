@@ -280,13 +280,42 @@ static const char *find_problem(const struct services_report *report)
 }
 
 /*
- * Returns whether a service might fail to start, and if so says why. The forecast does not cover this,
- * because it assumes that every start succeeds.
+ * Returns whether a clone or bundle would have to rely on instances of which none is known to work. If
+ * another primary is listed, the replicas do not count, because Pacemaker may then promote none of them.
+ */
+static bool has_only_doubtful_peers(const struct facts *facts, const struct service *instance)
+{
+    const struct services_report *report = &facts->services;
+    uint64_t peers = 0, primaries = 0, doubtful = 0;
+
+    if (instance->cause != CAUSE_NONE || instance->state == INSTANCE_FAILED || may_stop(facts, instance))
+        return false;
+    if (report->summaries[instance->summary].needs_promotion && !instance->is_promoted)
+        return false;
+    for (const struct service *one = report->services; one < report->services + report->service_count;
+         one++) {
+        if (one->summary != instance->summary || one->node == instance->node)
+            continue;
+        peers |= one->node_bit;
+        if (one->is_promoted)
+            primaries |= one->node_bit;
+        if (one->state != INSTANCE_RUNNING)
+            doubtful |= one->node_bit;
+    }
+    if (primaries != 0)
+        peers = primaries;
+    return peers != 0 && (peers & ~doubtful) == 0;
+}
+
+/*
+ * Returns whether a service might not work on another node, and if so says why. The forecast does not cover
+ * this, because it assumes that every start succeeds, and that every listed instance works.
  */
 static bool find_doubt(const struct facts *facts, const struct node_facts *node, struct words *why)
 {
     const struct services_report *report = &facts->services;
     struct words pending = outages_list(facts, STATES_UNSETTLED);
+    struct words doubtful = services_list(facts, node, has_only_doubtful_peers);
 
     if (pending.count > 0) {
         SAY(why->text, "%s %s not known to work yet. Ask again in a moment.", pending.text,
@@ -299,6 +328,13 @@ static bool find_doubt(const struct facts *facts, const struct node_facts *node,
                 words_name(one->name).text);
             return true;
         }
+    }
+    if (doubtful.count > 0) {
+        SAY(why->text,
+            "%s would depend on an instance that is not known to work, because it has failed recently, is in "
+            "maintenance mode, or is starting or stopping.",
+            doubtful.text);
+        return true;
     }
     return false;
 }

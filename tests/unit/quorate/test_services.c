@@ -125,6 +125,65 @@ static void assert_can_stop(uint32_t id, enum can_stop wanted)
     assert_int_equal(advice.answer, wanted);
 }
 
+/* Sets up four available nodes. `instances` has the JSON members of db on each node, up to a NULL. */
+static void given_clone(const char *const instances[4])
+{
+    char answer[1024] =
+        "{'nodes': [{'name': 'n1'}, {'name': 'n2'}, {'name': 'n3'}, {'name': 'n4'}], 'services': [";
+
+    for (int i = 0; i < 4 && instances[i] != NULL; i++)
+        SAY(answer, "%s{%s 'name': 'db', 'node': 'n%d'}", i > 0 ? ", " : "", instances[i], i + 1);
+    SAY(answer, "]}");
+    given(answer);
+    facts.core.nodes[3] =
+        (struct node_facts){.id = 4, .name = "n4", .votes = 1, .is_configured = true, .is_member = true};
+    facts.core.node_count = facts.core.expected_votes = facts.core.total_votes = 4;
+    facts.core.quorum = 3;
+}
+
+#define PRIMARY "'promoted': true,"
+#define FAILED "'failed': true,"
+#define IN_MAINTENANCE "'unmanaged': true, 'unmonitored': true,"
+
+TEST(can_stop_relies_only_on_instances_that_are_known_to_work)
+{
+    static const struct {
+        const char *instances[4];
+        enum can_stop wanted;
+    } cases[] = {
+        {{IN_MAINTENANCE, IN_MAINTENANCE}, CAN_STOP_UNKNOWN},
+        {{PRIMARY IN_MAINTENANCE, PRIMARY IN_MAINTENANCE}, CAN_STOP_UNKNOWN},
+        {{PRIMARY IN_MAINTENANCE, PRIMARY IN_MAINTENANCE FAILED}, CAN_STOP_NO},
+        {{PRIMARY, FAILED}, CAN_STOP_UNKNOWN},
+        {{"", "'action': 'start',", "'action': 'stop',", FAILED}, CAN_STOP_UNKNOWN},
+        /* Pacemaker promotes no replica while it counts on another primary. */
+        {{PRIMARY, PRIMARY IN_MAINTENANCE, "", ""}, CAN_STOP_UNKNOWN},
+        /* One good instance is enough. */
+        {{"", IN_MAINTENANCE, FAILED, ""}, CAN_STOP_YES},
+        {{PRIMARY, IN_MAINTENANCE, FAILED, ""}, CAN_STOP_YES},
+        /* The service does not depend on a replica, or on an instance that has failed. */
+        {{IN_MAINTENANCE, PRIMARY IN_MAINTENANCE}, CAN_STOP_YES},
+        {{IN_MAINTENANCE FAILED, IN_MAINTENANCE}, CAN_STOP_YES},
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        struct stop_advice advice;
+
+        given_clone(cases[i].instances);
+        can_stop_node(&facts, &facts.core.nodes[0], &advice);
+        if (advice.answer != cases[i].wanted)
+            fail_msg("case %zu: %s", i, advice.text);
+    }
+}
+
+TEST(can_stop_waits_until_a_restarted_replica_is_proven)
+{
+    given_clone((const char *[4]){PRIMARY, ""});
+    assert_can_stop(1, CAN_STOP_YES);
+    facts.services.services[1].state = INSTANCE_UNPROVEN;
+    assert_can_stop(1, CAN_STOP_UNKNOWN);
+}
+
 TEST(can_stop_says_unknown_when_information_is_missing)
 {
     given("{'weight': 0}");
