@@ -2,6 +2,7 @@
 """Services and fencing break under a real Pacemaker. tests/probe has more cases, without a cluster."""
 
 import json
+import os
 
 import pytest
 
@@ -93,6 +94,29 @@ def test_failure_expires_during_a_slow_start(lab, recovers):
         doctor.follow(one, doctor.wait_finding(one, "service_down"), "crm_resource")
     wait_says(one, "db runs again on n2", command="log")
     assert manager.runs_on(2)
+
+
+def test_dead_former_primary_does_not_let_the_new_one_stop(lab):
+    """db's restart on n2 times out in maintenance mode. When that failure expires, Pacemaker lists two primaries."""
+    operations = """<primitive id="db"><operations><op id="m" name="monitor" interval="2s" role="Promoted"/>
+    <op id="s" name="start" interval="0" timeout="40s"/></operations></primitive>"""
+    _, manager, one, two = _start(lab, PROMOTABLE)
+    pacemaker.tool(one, "cibadmin", "--modify", "--xml-text", operations)
+    _run(one, "crm_resource -r db-clone --meta -p migration-threshold -v 1")
+    _run(one, "crm_resource --wait")
+    state = next(admin.root(two, "/run").glob("*-db.state"))
+    state.unlink()
+    os.mkfifo(state)  # the next start hangs when it writes its state
+    wait_for("the failover", lambda: manager.runs_on(1), WAIT_S)
+    pacemaker.tool(one, "cibadmin", "--modify", "--xml-text", '<rsc_location id="prefer" node="n1"/>')
+    _run(one, "crm_resource -r db-clone --meta -p failure-timeout -v 20")
+    wait_says(one, "is starting db")
+    _run(one, "crm_resource -r db-clone --meta -p maintenance -v true")
+    wait_for("the start to time out", lambda: manager.is_idle([1, 2]), WAIT_S)
+    wait_for("the failure to expire", lambda: 'failed="true"' not in _run(one, "crm_mon --output-as=xml"), WAIT_S)
+    assert _run(one, "crm_resource -r db-clone --locate").count("Promoted") == 2
+    admin.quorate(one, "can-stop", "--replication-ok", status=1, says=["db (promoted) would stop with n1"])
+    wait_says(one, "has a failure of db")
 
 
 def test_failure_without_a_controller_is_logged_once(lab):
