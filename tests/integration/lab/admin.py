@@ -60,6 +60,15 @@ def start_waiting(node: Node, *words: str) -> Process:
     return process
 
 
+def wait_commands(node: Node, count: int) -> None:
+    """Waits until that many commands have passed their own checks, and joined their process group."""
+
+    def commands_in_group():
+        return run(node.host, "/usr/sbin/corosync-cpgtool", "-d", ",").out.count("quorate-rollout")
+
+    wait_for(f"{count} commands in their group", lambda: commands_in_group() == count, 60)
+
+
 def systemctl(node: Node, verb: str, unit: str = "corosync-qdevice") -> bool:
     """Whether it has succeeded."""
     return node.host.run(["/usr/bin/systemctl", verb, unit]).status == 0

@@ -143,11 +143,7 @@ def test_setup_waiting_command_stalls__last_node_waits_for_it_and_finishes(lab):
     stalled = admin.start_waiting(first, *site.joining, "--yes")
     stalled.signal(signal.SIGSTOP)
     last = second.host.start(admin.command(*site.joining, "--yes"), log="quorate")
-
-    def commands_in_group():
-        return run(second.host, "/usr/sbin/corosync-cpgtool", "-d", ",").out.count("quorate-rollout")
-
-    wait_for("both commands in their group", lambda: commands_in_group() == 2, 60)
+    admin.wait_commands(second, 2)
     pause_ms(5000)
     stalled.signal(signal.SIGCONT)
     _finish([last, stalled], "after the stall")
