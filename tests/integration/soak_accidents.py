@@ -115,7 +115,7 @@ def run_all(seeds, mix_names, scratch, arguments):
 
 
 def report(one, row, owed, arguments):
-    """Add a round to its mix's `row` and `owed` ({seed: seconds}) and print a line; for a failed round also its
+    """Add a round to its mix's `row` and `owed` ({seed: Row}) and print a line; for a failed round also its
     timeline. Returns whether it has passed."""
     record, problem, found = None, "", accounting.Row()
     try:
@@ -126,12 +126,13 @@ def report(one, row, owed, arguments):
     if record:
         row.add(record)
         found.add(record)
-        owed[one.seed] = found.owed_s
+        owed[one.seed] = found
     figures = {
         "s of split brain": found.split_brain_s,
         "s in named cases": sum(found.named_s.values()),
         "s owed": found.owed_s,
         "s of lease wait": found.lease_wait_s,
+        "s of ring wait": found.ring_wait_s,
         "exited": found.exits,
         "not healed": found.not_healed,
     }
@@ -149,14 +150,15 @@ def report(one, row, owed, arguments):
             + (" --disk" if one.on_disk else ""),
         ]:
             say(f"# {line}")
-    elif not arguments.keep:
+    elif not arguments.keep and not found.owed_s:  # the final comparison may still blame this round
         shutil.rmtree(one.lab.scratch)
     return good
 
 
 def print_table(rows):
-    line = "{:<16}{:>13}{:>13}{:>13}{:>12}{:>9}{:>12}{:>8}".format
-    say("\n" + line("mix", "split brain", "named cases", "owed quorum", "lease wait", "exited", "not healed", "rounds"))
+    line = "{:<16}{:>13}{:>13}{:>13}{:>12}{:>11}{:>9}{:>12}{:>8}".format
+    durations = ("split brain", "named cases", "owed quorum", "lease wait", "ring wait")
+    say("\n" + line("mix", *durations, "exited", "not healed", "rounds"))
     for name, row in rows.items():
         say(
             line(
@@ -165,6 +167,7 @@ def print_table(rows):
                 f"{sum(row.named_s.values()):.1f} s",
                 f"{row.owed_s:.1f} s",
                 f"{row.lease_wait_s:.1f} s",
+                f"{row.ring_wait_s:.1f} s",
                 row.exits,
                 row.not_healed,
                 row.rounds,
@@ -181,7 +184,7 @@ def compare_with_upstream(owed):
     outcomes."""
     outcomes = []
     for name in [name for name in owed if MIXES[name].device == "ours" and owed.get(ALL_UPSTREAM.name)]:
-        good, seeds = accounting.compare_owed(owed[name], owed[ALL_UPSTREAM.name])
+        good, seeds = accounting.compare_owed(owed[name], owed[ALL_UPSTREAM.name], MIXES[name].core)
         say(
             f"{'ok' if good else 'not ok'} - {name} owes no more quorum than upstream"
             + (f" # it owes more in these seeds: {' '.join(map(str, seeds))}" if seeds else "")

@@ -9,6 +9,7 @@ split brain is either within the detection time (`_is_detecting`), or belongs to
 
 Owed quorum: a partition has had the votes for token + consensus + 3 s, and one of its nodes is not quorate (`owed`).
 Waiting for the extended lease of a crashed survivor is the stated price of that lease, and is counted separately.
+So is waiting for upstream's core to form the partition's ring, which no device can hasten.
 
 Time is sampled in ticks of 50 ms. All times are nanoseconds of the monotonic clock.
 """
@@ -28,6 +29,7 @@ TICK = 50 * MS
 
 UNEXPLAINED = "unexplained"
 LEASE_WAIT = "waiting for an extended lease"
+RING_WAIT = "waiting for upstream's core to form the ring"
 
 _DETECTION_MARGIN = SECOND
 """Two nodes start their token timeouts up to one token rotation apart, and an idle ring holds the token for up to 0.8
@@ -37,6 +39,7 @@ _DEVICE_TIMEOUT = 10 * SECOND
 _SYNC_TIMEOUT = 30 * SECOND
 _FIRST_VERDICT = 21 * SECOND
 _OVERDUE = 30 * SECOND
+_RING_WAIT_MAX = 30 * SECOND
 _EXTENDED_LEASE = 300 * SECOND
 _EXTENDED_DELAY = 10 * SECOND
 """The survivor gets its extended lease when the arbiter has not heard the other node for this long."""
@@ -422,9 +425,19 @@ def _waits_for_extended_lease(record, node, at_ns):
     )
 
 
+def _waits_for_upstream_ring(record, nodes, since_ns, at_ns):
+    """Whether each node of the partition that lacks quorum is still missing one of the others in its ring.
+
+    With the same accidents, upstream's core sometimes needs several more consensus timeouts to form that ring."""
+    if record.core == "ours" or at_ns - since_ns >= record.ring_change_ns + _OWED_MARGIN + _RING_WAIT_MAX:
+        return False
+    waiting = [node for node in nodes if not record.belief(node, at_ns).quorate]
+    return not any(record.ring(node, at_ns)[1].issuperset(nodes) for node in waiting)
+
+
 def owed(record):
-    """The periods of owed quorum, and those of the case LEASE_WAIT. The arbiter has only one vote, so it owes none
-    while a node outside the partition is quorate."""
+    """The periods of owed quorum, and those of the cases LEASE_WAIT and RING_WAIT. The arbiter has only one vote, so it
+    owes none while a node outside the partition is quorate."""
     since = {}
 
     def creditor(at_ns):
@@ -449,10 +462,13 @@ def owed(record):
 
     def debt(at_ns):
         nodes = creditor(at_ns)
-        return nodes and (
-            nodes,
-            LEASE_WAIT if len(nodes) == 1 and _waits_for_extended_lease(record, *nodes, at_ns) else UNEXPLAINED,
-        )
+        if not nodes:
+            return None
+        if len(nodes) == 1 and _waits_for_extended_lease(record, *nodes, at_ns):
+            return nodes, LEASE_WAIT
+        if _waits_for_upstream_ring(record, nodes, since[frozenset(nodes)], at_ns):
+            return nodes, RING_WAIT
+        return nodes, UNEXPLAINED
 
     return [
         Period(start_ns, end_ns, *found)
@@ -469,6 +485,7 @@ class Row:
     named_s: dict = dataclasses.field(default_factory=lambda: dict.fromkeys(NAMED_CASES, 0))
     owed_s: float = 0
     lease_wait_s: float = 0
+    ring_wait_s: float = 0
     exits: int = 0
     not_healed: int = 0
     rounds: int = 0
@@ -486,6 +503,7 @@ class Row:
         debts = owed(record)
         self.owed_s += seconds(period for period in debts if period.case == UNEXPLAINED)
         self.lease_wait_s += seconds(period for period in debts if period.case == LEASE_WAIT)
+        self.ring_wait_s += seconds(period for period in debts if period.case == RING_WAIT)
         self.exits += len(record.exits)
         self.not_healed += bool(record.not_healed)
         self.rounds += 1
@@ -503,10 +521,16 @@ def passes(record):
     )
 
 
-def compare_owed(ours, upstream):
-    """Both are {seed: seconds of owed quorum}; only the seeds that both have run count. Returns whether ours owes no
-    more in total, and the seeds in which it owes more."""
-    excess = {seed: ours[seed] - upstream[seed] for seed in sorted(ours.keys() & upstream.keys())}
+def compare_owed(ours, upstream, core):
+    """Returns whether our mix owes no more in total than upstream, and the seeds in which it owes more.
+
+    `ours` and `upstream` are {seed: Row}, and only the seeds that both have run count. `core` is the flavour in our
+    mix. Our core owes the time that it takes to form a ring, so upstream's then does too."""
+    excess = {}
+    for seed in sorted(ours.keys() & upstream.keys()):
+        excess[seed] = ours[seed].owed_s - upstream[seed].owed_s
+        if core == "ours":
+            excess[seed] -= upstream[seed].ring_wait_s
     return sum(excess.values()) <= _COMPARISON_MARGIN_S, [
         seed for seed, more_s in excess.items() if more_s > _COMPARISON_MARGIN_S
     ]

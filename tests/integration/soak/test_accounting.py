@@ -202,6 +202,18 @@ def examples():
         {"owed_s": 10},
     )
 
+    def merged(ring_at, quorum_at, core=UPSTREAM):
+        """The link is back at 20, so node 2 is owed quorum from 29.6."""
+        together = ring(ring_at, "1,2") + answer(quorum_at, "1,2", True)
+        return record(apart(1, 2, 10, 20), winner + together, loser + together, core=core)
+
+    yield "a late ring of upstream's core is counted separately", merged(40, 40), True, {"ring_wait_s": 10.4}
+    yield "but not a late answer for that ring", merged(40, 45), True, {"ring_wait_s": 10.4, "owed_s": 5}
+    yield "or more than 30 s", merged(70, 70), True, {"ring_wait_s": 30, "owed_s": 10.4}
+    yield "or a late ring of our core", merged(40, 40, "ours"), True, {"owed_s": 10.4}
+    in_old_ring = record(off, answer(15, "1,2", False) + alone(1, 30, True), answer(10, "", False), core=UPSTREAM)
+    yield "or quorum that is lost in the old ring", in_old_ring, True, {"owed_s": 10.4}
+
     def survivor_lost(kind, at, daemon="device", first="off", **more):
         """Node 2 goes down at 10 and is back at 40. Node 1 is alone from 16.6 until its own outage. Node 2 gets the
         vote at 70."""
@@ -247,8 +259,17 @@ def test_round_gets_the_expected_verdict_and_counts(example, passes, columns):
 
 
 def test_ours_may_owe_no_more_than_upstream_in_the_seeds_that_both_have_run():
-    assert accounting.compare_owed({1: 5, 2: 0, 3: 9}, {1: 0, 2: 6}) == (True, [1])
-    assert accounting.compare_owed({1: 5, 2: 0}, {1: 0, 2: 3, 3: 9}) == (False, [1])
+    def rounds(*debts):
+        return {seed: accounting.Row(owed_s=owed_s) for seed, owed_s in enumerate(debts, 1)}
+
+    assert accounting.compare_owed(rounds(5, 0, 9), rounds(0, 6), UPSTREAM) == (True, [1])
+    assert accounting.compare_owed(rounds(5, 0), rounds(0, 3, 9), UPSTREAM) == (False, [1])
+
+
+def test_a_late_ring_of_upstream_is_weighed_only_against_our_core():
+    ours, upstream = {1: accounting.Row(owed_s=5)}, {1: accounting.Row(ring_wait_s=5)}
+    assert accounting.compare_owed(ours, upstream, "ours") == (True, [])
+    assert accounting.compare_owed(ours, upstream, UPSTREAM) == (False, [1])
 
 
 def test_a_seed_always_gives_the_same_plan():
