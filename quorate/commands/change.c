@@ -313,6 +313,9 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
             return Q_OK;
         if (!plan_is_loaded(&facts->core, to_load))
             return reload(change, rollout, &facts->core, why);
+        /* Only a change in which all nodes take part has checked what else a reload would activate. */
+        if (!is_undoing && rollout->own.needs_all && plan_device_is_refused(&facts->core, to_load))
+            return reload(change, rollout, &facts->core, why);
         if (is_undoing || !change->needs_vote || !change->stops_device)
             return Q_OK;
         /*

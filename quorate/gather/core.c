@@ -392,7 +392,7 @@ void gather_core(struct facts *facts)
     struct core_facts *core = &facts->core;
     enum source state = connect_all();
     cmap_handle_t cmap = corosync.cmap;
-    uint64_t reload_status;
+    uint64_t reload_status, can_operate;
 
     *core = (struct core_facts){0};
     if (state != SOURCE_ANSWERS) {
@@ -405,6 +405,8 @@ void gather_core(struct facts *facts)
     core->own_id = (uint32_t)number(cmap, "runtime.votequorum.this_node_id");
     core->waits_for_all = number(cmap, "runtime.votequorum.wait_for_all_status") != 0;
     core->expected_votes_barrier = (uint32_t)number(cmap, "runtime.votequorum.ev_barrier");
+    core->refuses_device =
+        find_number(cmap, "runtime.votequorum.qdevice_can_operate", &can_operate) && can_operate == 0;
     core->has_reloaded = find_number(cmap, "config.reload_status", &reload_status);
     core->reload_refused = core->has_reloaded && reload_status != CS_OK;
     if (core->reload_refused)

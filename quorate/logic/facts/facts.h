@@ -169,6 +169,7 @@ struct core_facts {
     uint32_t total_votes;  /* the members' votes, plus the device's if it votes yes */
     uint32_t quorum;       /* the votes needed for quorum */
     uint32_t device_votes; /* the votes that the device can cast; 0 if there is no device */
+    bool refuses_device;   /* the device that was last configured conflicts with another setting */
     /*
      * If corosync has bound to a 127.x.y.z address in a cluster of several nodes, these hold the configured
      * name and that address. Otherwise they are "".

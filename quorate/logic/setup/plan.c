@@ -84,6 +84,11 @@ bool plan_is_loaded(const struct core_facts *core, const struct config_file_fact
            core->device_votes == device_votes(core, conf) && (has_device(conf) || !plan_needs_vote(core));
 }
 
+bool plan_device_is_refused(const struct core_facts *core, const struct config_file_facts *conf)
+{
+    return has_device(conf) && core->refuses_device;
+}
+
 bool plan_changes_config(const struct facts *facts, const struct config_file_facts *conf)
 {
     return !plan_is_loaded(&facts->core, conf) || facts->change.state == CHANGE_UNFINISHED;

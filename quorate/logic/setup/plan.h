@@ -49,6 +49,13 @@ bool plan_same_arbiter(const struct device_facts *device, const struct config_fi
 bool plan_is_loaded(const struct core_facts *core, const struct config_file_facts *conf);
 
 /*
+ * Returns whether corosync refuses the device of `conf`. If a client lists the keys during a reload,
+ * upstream's core can still see a removed one, such as two_node. Another reload corrects that
+ * (docs/spec/votequorum.md section 1.1).
+ */
+bool plan_device_is_refused(const struct core_facts *core, const struct config_file_facts *conf);
+
+/*
  * Returns whether a reload is needed for these values. After an interrupted run, the answer is always yes,
  * because another node may not have loaded them.
  */

@@ -151,6 +151,60 @@ def test_setup_waiting_command_stalls__last_node_waits_for_it_and_finishes(lab):
     site.check_kept_quorum()
 
 
+_SLOW_READER = """
+import ctypes, sys, time
+CS_OK = 1
+cmap, handle, iteration = ctypes.CDLL("libcmap.so.4"), ctypes.c_uint64(), ctypes.c_uint64()
+key = ctypes.create_string_buffer(256)
+assert cmap.cmap_initialize(ctypes.byref(handle)) == CS_OK
+assert cmap.cmap_iter_init(handle, b"quorum.", ctypes.byref(iteration)) == CS_OK
+while key.value.decode() != sys.argv[1]:
+    assert cmap.cmap_iter_next(handle, iteration, key, None, None) == CS_OK
+print("at the key", flush=True)
+while cmap.cmap_get(handle, sys.argv[2].encode(), None, None, None) != CS_OK:
+    time.sleep(0.01)
+while cmap.cmap_iter_next(handle, iteration, key, None, None) == CS_OK:
+    pass
+"""
+
+
+def _start_slow_reader(node, old_key, new_key):
+    """Starts a program that lists corosync's keys, and stays at `old_key` until `new_key` appears."""
+    reader = node.host.start(["/usr/bin/python3", "-c", _SLOW_READER, old_key, new_key], log="reader")
+    wait_for("the reader", lambda: "at the key" in reader.text(), 30)
+    return reader
+
+
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "nodes, key", [pytest.param(2, "two_node", marks=pytest.mark.ci), (2, "expected_votes"), (4, "expected_votes")]
+)
+def test_setup_key_is_read_during_the_reload__join_succeeds(lab, nodes, key):
+    """A program on n2 is listing corosync's keys, and has just reached one that the reload removes."""
+    site = Site(lab, nodes)
+    second = site.nodes[1]
+    if key == "expected_votes":
+        admin.write_conf(site.nodes, conf(second).replace("provider:", f"expected_votes: {nodes}\nprovider:"))
+        run(second.host, "/usr/sbin/corosync-cfgtool", "-R")
+    reader = _start_slow_reader(second, f"quorum.{key}", "quorum.device.model")
+    site.join(votes=nodes + 1)
+    assert reader.wait(30) == 0, reader.text()
+    site.check_kept_quorum()
+
+
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("key", ["model", "votes"])
+def test_setup_device_key_is_read_during_the_reload__leave_succeeds(lab, key):
+    """A program on n2 is listing corosync's keys, and has just reached one of the device."""
+    site = Site(lab).join()
+    second = site.nodes[1]
+    reader = _start_slow_reader(second, f"quorum.device.{key}", "quorum.two_node")
+    admin.in_turn(site.nodes, *_LEAVE, votes=2)
+    assert reader.wait(30) == 0, reader.text()
+    assert "2Node" in run(second.host, "/usr/sbin/corosync-quorumtool", "-s").out
+    site.check_kept_quorum()
+
+
 @pytest.mark.mixes(*ANY_CORE)
 def test_setup_set_fails__change_is_undone_on_both_nodes(lab):
     """n2 cannot restart its device with the new algorithm."""
