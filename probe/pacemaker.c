@@ -464,7 +464,6 @@ static void describe_state(struct state *state, json_t *answer)
     if (own != NULL && state_is_in_maintenance(state, own))
         answer_set(answer, "without_quorum", "freeze");
     json_object_set_new(answer, "maintenance", json_boolean(state_is_in_maintenance(state, NULL)));
-    answer_set(answer, "checked", "Pacemaker's scheduler says so, assuming that every start succeeds.");
     json_object_set_new(answer, "nodes", list_nodes(state));
     json_object_set_new(answer, "services", instances_list(state));
     json_object_set_new(answer, "failures", instances_list_failures(state));

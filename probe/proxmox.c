@@ -356,7 +356,6 @@ static void describe_state(const struct state *state, json_t *answer)
         json_object_set_new(answer, "stopped", json_true());
         return;
     }
-    answer_set(answer, "checked", "Free memory and the age of replicas were not checked.");
     json_object_set_new(answer, "maintenance", json_boolean(set_has(state->ha, "disarm")));
     json_object_set_new(answer, "nodes", list_nodes(state));
     describe_guests(state, answer);

@@ -287,8 +287,6 @@ struct services_report {
     bool shutdown_waits;
     bool has_weight;
     uint64_t weight; /* 0 .. WIRE_WEIGHT_MAX */
-    /* Sentences that say what the forecast has and has not checked. */
-    char checked[SERVICES_TEXT_SIZE];
     enum services_forecast forecast;
     /* A sentence that says why it is not known whether services can fail over. */
     char forecast_problem[SERVICES_TEXT_SIZE];

@@ -290,6 +290,14 @@ static void doubt_replication(const struct facts *facts, const struct node_facts
         names.text, node->name, node->name);
 }
 
+/* Adds to a Yes for a running node what that Yes covers. */
+static void add_limit(const struct facts *facts, struct stop_advice *advice)
+{
+    const char *covered = facts->services.node_count > 0 ? "quorum and the placement of services" : "quorum";
+
+    SAY(advice->text, " This covers only %s, not storage or anything else on the node.", covered);
+}
+
 enum q_err can_stop_answer(const struct facts *facts, const char *word, bool replication_ok,
                            const struct node_facts **node, struct stop_advice *advice, struct q_failure *why)
 {
@@ -307,5 +315,7 @@ enum q_err can_stop_answer(const struct facts *facts, const char *word, bool rep
         can_stop_node(facts, *node, advice);
     if (*node != NULL && !replication_ok)
         doubt_replication(facts, *node, advice);
+    if (*node != NULL && (*node)->is_member && advice->answer == CAN_STOP_YES)
+        add_limit(facts, advice);
     return Q_OK;
 }

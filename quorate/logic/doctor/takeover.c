@@ -373,9 +373,7 @@ enum can_stop takeover_find(const struct facts *facts, const struct node_facts *
         return CAN_STOP_UNKNOWN;
     if (answer == CAN_STOP_YES && stopping.count > 0)
         SAY(why->text, "%s will stop, which you have accepted with `quorate silence`.", stopping.text);
-    if (answer == CAN_STOP_YES && moving.count > 0) {
+    if (answer == CAN_STOP_YES && moving.count > 0)
         SAY(why->text, "%sAnother node can take %s.", stopping.count > 0 ? " " : "", moving.text);
-        words_continue(why->text, sizeof(why->text), facts->services.checked);
-    }
     return answer;
 }

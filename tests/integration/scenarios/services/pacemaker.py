@@ -37,7 +37,7 @@ def test_services_pacemaker__node_that_runs_the_service_wins_the_split(lab):
     cluster, manager, one, two = _start(lab)
     wait_weights(cluster, 1, 1001)
     wait_says(one, "this node; runs no services", "; runs db", "only n2 keeps quorum", FOLLOWS)
-    admin.quorate(two, "can-stop", says=["Another node can take db.", "scheduler says so"])
+    admin.quorate(two, "can-stop", says=["Another node can take db.", "not storage"])
     _check_db_survives(cluster, manager)
     wait_says(one, "The arbiter voted for n2, because it runs the services.", "The services here are stopped.")
 
