@@ -13,7 +13,8 @@
 #include "common/base/well_known.h"
 #include "common/os/file.h"
 
-#define SHARED_STORAGE "nfs cifs rbd cephfs glusterfs iscsi iscsidirect zfs"
+/* The type drbd may count as shared only because guests_node_storage() reports it. */
+#define SHARED_STORAGE "nfs cifs rbd cephfs glusterfs iscsi iscsidirect zfs drbd"
 #define LOCAL_STORAGE "dir lvm lvmthin zfspool btrfs"
 #define DISKS "ide sata scsi virtio efidisk tpmstate rootfs mp hookscript"
 #define DEVICES "hostpci usb dev parallel serial virtiofs args cicustom lxc.mount.entry"
@@ -110,6 +111,22 @@ static void apply_rules(const struct cluster *cluster, struct guest *guest)
 }
 
 /* ---- disks and devices ---- */
+
+const char *guests_node_storage(void)
+{
+    json_t *storages = guests_read_sections(PROXMOX "/storage.cfg"), *storage;
+    bool has_drbd = false;
+    const char *id;
+
+    json_object_foreach(storages, id, storage)
+    {
+        has_drbd |= has(storage, "type", "drbd");
+    }
+    json_decref(storages);
+    if (file_may_exist(PROXMOX "/ceph.conf"))
+        return has_drbd ? "Ceph and DRBD" : "Ceph";
+    return has_drbd ? "DRBD" : NULL;
+}
 
 const char *guests_job_target(const json_t *job, const char *node)
 {

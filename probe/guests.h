@@ -18,6 +18,12 @@ forecast_function guests_forecast;
 bool guests_migrate_at_shutdown(void);
 
 /*
+ * Returns the name of the storage that runs on the nodes themselves, or NULL if the files show none. A
+ * cluster that only uses the Ceph of other machines has no ceph.conf in /etc/pve.
+ */
+const char *guests_node_storage(void);
+
+/*
  * Reads a file with sections, such as storage.cfg, into a new object: {ID: {"type": TYPE, KEY: VALUE}}. It is
  * empty if the file is missing.
  */

@@ -356,6 +356,7 @@ static void describe_state(const struct state *state, json_t *answer)
         json_object_set_new(answer, "stopped", json_true());
         return;
     }
+    answer_set(answer, "node_storage", guests_node_storage());
     json_object_set_new(answer, "maintenance", json_boolean(set_has(state->ha, "disarm")));
     json_object_set_new(answer, "nodes", list_nodes(state));
     describe_guests(state, answer);

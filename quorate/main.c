@@ -142,7 +142,7 @@ static const struct command commands[] = {
      .options = {FORMAT, DATA},
      .notes = EXIT_BY_FINDINGS},
     {"can-stop", "[NODE]", "whether this host, or NODE, can be shut down now", run_can_stop, 0, 1,
-     .options = {{"--replication-ok", "the promotable resources' replicas have been checked"}, FORMAT, DATA},
+     .options = {{"--replication-ok", "the replicas of the data have been checked"}, FORMAT, DATA},
      .notes = "NODE may also be the word arbiter.\n"
               "To check replicas, see " Q_DOCDIR "/howto/replicated-data.md.\n"
               "Exit status: 0 yes, 1 no, 2 unknown, 3 wrong usage or error."},

@@ -281,6 +281,8 @@ struct services_report {
     uint32_t digest;
     /* A promotable resource is configured. This is known even while the manager is stopped. */
     bool has_promotable;
+    /* The name of the storage that the nodes provide to each other, such as "Ceph"; "" if none is known. */
+    char node_storage[SERVICES_NAME_SIZE];
     /* The whole cluster is in maintenance mode. */
     bool is_in_maintenance;
     /* A node's shutdown lasts until its managed services have moved. */

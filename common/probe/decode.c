@@ -332,15 +332,16 @@ static bool read_forecast(json_t *root, struct services_report *report)
 static const char *read_report(json_t *root, struct decoder *decoder)
 {
     struct services_report *report = decoder->report;
-    const char *manager = "", *problem = "";
+    const char *manager = "", *problem = "", *node_storage = "";
     json_t *weight = json_object_get(root, "weight");
     int is_stopped = false;
 
-    if (json_unpack(root, "{s?s, s?s, s?b}", "manager", &manager, "problem", &problem, "stopped",
-                    &is_stopped) != 0)
+    if (json_unpack(root, "{s?s, s?s, s?b, s?s}", "manager", &manager, "problem", &problem, "stopped",
+                    &is_stopped, "node_storage", &node_storage) != 0)
         return "JSON object";
     COPY(report->manager, manager);
     COPY(report->problem, problem);
+    COPY(report->node_storage, node_storage);
     report->is_stopped = is_stopped;
     report->is_outdated = json_is_true(json_object_get(root, "outdated"));
     report->has_promotable = json_is_true(json_object_get(root, "promotable"));

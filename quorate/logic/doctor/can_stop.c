@@ -63,9 +63,11 @@ static void consider_services(const struct facts *facts, const struct node_facts
         object(advice, CAN_STOP_UNKNOWN, SERVICES_PROBE_LATE " Try a longer --timeout.");
     /*
      * Do not object if the resource manager is stopped here and nothing runs. Stopping Pacemaker first is the
-     * usual way to shut a node down.
+     * usual way to shut a node down. Without pve-cluster, however, we cannot see whether the nodes provide
+     * storage.
      */
-    if (report->is_stopped && report->has_weight && report->weight == 0 && node->id == facts->core.own_id)
+    if (report->is_stopped && report->has_weight && report->weight == 0 && node->id == facts->core.own_id &&
+        !services_are_guests(report))
         return;
     answer = find_harm(facts, node, &why);
     if (answer != CAN_STOP_YES) {
@@ -270,17 +272,28 @@ static void can_stop_host(const struct facts *facts, struct stop_advice *advice)
 }
 
 /*
- * Turns a Yes into Unknown if the node runs a promotable service. This comes after all other objections, so
- * that --replication-ok is advised only where it leads to a Yes.
+ * Turns a Yes into Unknown if the node runs a promotable service, or the nodes provide storage. This comes
+ * after all other objections, so that --replication-ok is advised only where it leads to a Yes.
  */
 static void doubt_replication(const struct facts *facts, const struct node_facts *node,
                               struct stop_advice *advice)
 {
     struct words names = replication_list_promotable(facts, node);
+    const char *storage = facts->services.node_storage;
 
-    if (advice->answer != CAN_STOP_YES || names.count == 0)
+    if (advice->answer != CAN_STOP_YES || (names.count == 0 && storage[0] == '\0'))
         return;
     *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = ""};
+    if (storage[0] != '\0') {
+        SAY(advice->text,
+            "Unknown. Quorum and the placement of the services are fine, but the storage on the nodes (%s) "
+            "is not "
+            "checked. Stopping %s could block writes on other nodes. Check that the storage can do without "
+            "%s; "
+            "see the guide \"Proxmox VE\". Then add `--replication-ok`.",
+            storage, node->name, node->name);
+        return;
+    }
     SAY(advice->text,
         "Unknown. Quorum and the placement of the services are fine, but the replication of %s is not "
         "checked. "

@@ -19,8 +19,8 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
  * Answers quorate can-stop. `word` is a node, "arbiter", or NULL for this host. *node becomes the node that
  * is meant, or NULL. Fails with Q_ERR_NOT_FOUND if the cluster has no such node.
  *
- * For a node that runs a promotable service, the answer is Yes only with `replication_ok`, by which the
- * administrator says that the replicas have been checked.
+ * For a node that runs a promotable service or may provide storage, the answer is Yes only with
+ * `replication_ok`, by which the administrator says that the replicas have been checked.
  */
 enum q_err can_stop_answer(const struct facts *facts, const char *word, bool replication_ok,
                            const struct node_facts **node, struct stop_advice *advice, struct q_failure *why);

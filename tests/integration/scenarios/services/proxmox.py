@@ -300,6 +300,25 @@ def test_proxmox_bound_guests_of_four__takeover_is_certain_only_with_a_rule(lab)
     _check_guest(Proxmox(cluster), cluster.nodes[1], cases)
 
 
+@pytest.mark.ci
+def test_proxmox_storage_on_the_nodes__every_node_needs_replication_ok(lab):
+    """Ceph on other machines is no doubt. DRBD is one, but does not tie a guest to its node."""
+    lab.arbiter()
+    cluster = lab.cluster(nodes=4, totem={"config_version": 7})
+    proxmox, one, four = Proxmox(cluster), cluster.nodes[1], cluster.nodes[4]
+    _check_guest(proxmox, one, [({"storage.cfg": "rbd: nas\n\tmonhost 10.9.0.1\n"}, _YES)])
+    for files, name in (
+        ({"storage.cfg": "drbd: nas\n\tresourcegroup pve\n"}, "(DRBD)"),
+        ({"ceph.conf": "[global]\n"}, "(Ceph and DRBD)"),
+        ({"storage.cfg": "rbd: nas\n"}, "(Ceph)"),
+    ):
+        proxmox.write(files)
+        for node in (one, four):
+            admin.quorate(node, "can-stop", status=_UNKNOWN, says=[name, "--replication-ok"])
+            admin.quorate(node, "can-stop", "--replication-ok", says=["not storage"])
+        assert "no_takeover" not in doctor.quorate(one, "doctor").out
+
+
 def _mac(host):
     return host.run(["/usr/bin/ip", "-brief", "link", "show", "arb"], ok=True).out.split()[2].upper()
 
