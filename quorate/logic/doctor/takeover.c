@@ -260,7 +260,7 @@ static enum can_stop find_blockers(const struct facts *facts, const struct node_
         return CAN_STOP_NO;
     }
     say_blocker(worst, why);
-    if (would_hang(facts, worst))
+    if (!is_doubt(worst) && would_hang(facts, worst))
         SAY(why->text, " The shutdown would wait for it for ever, so stop it first.");
     if (names.count > 1)
         SAY(why->text, " In all, %s are at risk.", words_list(&names, "and").text);
