@@ -66,7 +66,7 @@ void durable_dir_read(struct durable_dir *dir, const char *prefix, durable_dir_f
             log_line(LOG_ERR, "Cannot read %s: %s. %s", dir->path, strerror(errno), consequence);
         return;
     }
-    while ((entry = readdir(stream)) != NULL) {
+    for (errno = 0; (entry = readdir(stream)) != NULL; errno = 0) {
         const char *problem = strncmp(entry->d_name, prefix, strlen(prefix)) == 0
                                   ? read_file(dirfd(stream), entry->d_name, on_file, context)
                                   : NULL;
@@ -74,6 +74,8 @@ void durable_dir_read(struct durable_dir *dir, const char *prefix, durable_dir_f
         if (problem != NULL)
             log_line(LOG_ERR, "Cannot read %s/%s: %s. %s", dir->path, entry->d_name, problem, consequence);
     }
+    if (errno != 0)
+        log_line(LOG_ERR, "Cannot read %s: %s. %s", dir->path, strerror(errno), consequence);
     closedir(stream);
 }
 

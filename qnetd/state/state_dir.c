@@ -13,6 +13,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
@@ -92,17 +93,24 @@ static bool read_record(const struct state_dir *state, const char *file_name, st
 }
 
 /* Called for each record file; `record` is NULL if the file is damaged. */
-typedef void (*visit_fn)(struct state_dir *state, const char *file_name, const struct grant_record *record,
+typedef void (*visit_fn)(struct state_dir *state, const char *file_name, struct grant_record *record,
                          void *context);
 
+/* Calls `visit` for each record file. Returns false if the directory could not be listed to its end. */
 static bool visit_records(struct state_dir *state, visit_fn visit, void *context)
 {
     int fd = openat(state->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *stream = fd < 0 ? NULL : fdopendir(fd);
     const struct dirent *entry;
     struct q_buf bytes = {0};
+    bool is_complete;
 
-    while (stream != NULL && (entry = readdir(stream)) != NULL) {
+    if (stream == NULL) {
+        if (fd >= 0)
+            close(fd);
+        return false;
+    }
+    for (errno = 0; (entry = readdir(stream)) != NULL; errno = 0) {
         struct grant_record record;
 
         if (strncmp(entry->d_name, RECORD_PREFIX, strlen(RECORD_PREFIX)) != 0)
@@ -112,26 +120,36 @@ static bool visit_records(struct state_dir *state, visit_fn visit, void *context
               context);
         grant_record_fini(&record);
     }
+    is_complete = errno == 0;
     q_buf_fini(&bytes);
-    if (stream != NULL)
-        closedir(stream);
-    else if (fd >= 0)
-        close(fd);
-    return stream != NULL;
+    closedir(stream);
+    return is_complete;
 }
+
+/* A record file as it was found at the start. */
+struct loaded_record {
+    char *file_name;
+    bool is_valid;
+    struct grant_record record;
+};
 
 struct record_summary {
     uint64_t longest_lease_ms;
     unsigned damaged_count;
 };
 
-static void summarise_record(struct state_dir *state, const char *file_name,
-                             const struct grant_record *record, void *context)
+/* Moves a record to state->loaded, and adds it to the summary. */
+static void load_record(struct state_dir *state, const char *file_name, struct grant_record *record,
+                        void *context)
 {
     struct record_summary *summary = context;
+    struct loaded_record *loaded;
 
+    q_require_memory(ARRAY_HAS_ROOM(state->loaded, state->loaded_count, state->loaded_capacity));
+    loaded = &state->loaded[state->loaded_count++];
+    *loaded = (struct loaded_record){.file_name = q_strdup(file_name), .is_valid = record != NULL};
     if (record == NULL) {
-        log_line(LOG_WARNING, "State file %s/%s is damaged", state->path, file_name);
+        log_line(LOG_WARNING, "State file %s/%s is damaged, or cannot be read", state->path, file_name);
         summary->damaged_count++;
         return;
     }
@@ -139,25 +157,42 @@ static void summarise_record(struct state_dir *state, const char *file_name,
         if (record->holders[i].lease_ms > summary->longest_lease_ms)
             summary->longest_lease_ms = record->holders[i].lease_ms;
     }
+    loaded->record = *record;
+    grant_record_init(record);
 }
 
-/* Returns why the records cannot be trusted, or NULL if they have all that the previous arbiter knew. */
-static const char *why_incomplete(struct state_dir *state, const struct pid_lock *lock,
-                                  struct state_marker *marker)
+static void free_loaded(struct state_dir *state)
+{
+    for (size_t i = 0; i < state->loaded_count; i++) {
+        free(state->loaded[i].file_name);
+        grant_record_fini(&state->loaded[i].record);
+    }
+    free(state->loaded);
+    state->loaded = NULL;
+    state->loaded_count = state->loaded_capacity = 0;
+}
+
+/*
+ * Loads the marker and the records. Returns why they cannot be trusted, or NULL if they have all that the
+ * previous arbiter knew. The records are kept for state_dir_restore(): if it read them again, an error could
+ * lose a grant after we had decided that all grants are known.
+ */
+static const char *load(struct state_dir *state, const struct pid_lock *lock, struct state_marker *marker)
 {
     struct record_summary summary = {0};
     struct q_buf text = {0};
-    bool known;
+    bool known, is_listed;
 
     if (state->fd < 0)
         return "the state directory cannot be used";
+    is_listed = visit_records(state, load_record, &summary);
     known = read_file(state->fd, MARKER_NAME, STATE_MARKER_SIZE_MAX, &text) &&
             state_marker_decode((const char *)q_buf_bytes(&text), text.size, marker);
     q_buf_fini(&text);
     if (!known)
         return "this arbiter has not run here since the machine booted";
     state->known_marker = strcmp(marker->boot_id, state->boot_id) == 0;
-    if (!visit_records(state, summarise_record, &summary))
+    if (!is_listed)
         return "the state directory cannot be read";
     if (summary.damaged_count > 0 && state->known_marker)
         return "a state file was damaged";
@@ -184,7 +219,7 @@ void state_dir_open(struct state_dir *state, const char *path, const struct pid_
     read_boot_id(state->boot_id);
     state->path = strdup(path);
     state->fd = state->path == NULL ? -1 : take_directory(path);
-    state->start_reason = why_incomplete(state, lock, &marker);
+    state->start_reason = load(state, lock, &marker);
     if (state->start_reason != NULL) {
         state->unknown_since_ms = clock_monotonic_ms();
         return;
@@ -238,30 +273,20 @@ static void create_marker(struct state_dir *state)
     }
 }
 
-struct restore {
-    state_dir_record_fn on_record;
-    void *context;
-};
-
-static void restore_record(struct state_dir *state, const char *file_name, const struct grant_record *record,
-                           void *context)
-{
-    const struct restore *restore = context;
-
-    /* Remove a record that is damaged, or that is not known to be from this boot. */
-    if (record == NULL || !state->known_marker)
-        unlinkat(state->fd, file_name, 0);
-    else
-        restore->on_record(restore->context, record);
-}
-
 void state_dir_restore(struct state_dir *state, state_dir_record_fn on_record, void *context)
 {
-    struct restore restore = {.on_record = on_record, .context = context};
-
     if (state->fd < 0)
         return;
-    visit_records(state, restore_record, &restore);
+    for (size_t i = 0; i < state->loaded_count; i++) {
+        const struct loaded_record *loaded = &state->loaded[i];
+
+        /* Remove a record that is damaged, or that is not known to be from this boot. */
+        if (!loaded->is_valid || !state->known_marker)
+            unlinkat(state->fd, loaded->file_name, 0);
+        else
+            on_record(context, &loaded->record);
+    }
+    free_loaded(state);
     create_marker(state);
 }
 
@@ -335,7 +360,7 @@ bool state_dir_is_in_memory(const struct state_dir *state)
  * Moves a record from its file into memory. The file would go out of date, and after a kill it would make the
  * next arbiter favour a partition that has lost the vote since.
  */
-static void defer_record(struct state_dir *state, const char *file_name, const struct grant_record *record,
+static void defer_record(struct state_dir *state, const char *file_name, struct grant_record *record,
                          void *context)
 {
     struct q_buf bytes = {0};
@@ -475,6 +500,7 @@ void state_dir_close(struct state_dir *state, const struct pid_lock_trace *lock_
     }
     if (state->fd >= 0)
         close(state->fd);
+    free_loaded(state);
     deferred_files_fini(&state->deferred);
     free(state->failed_names);
     free(state->path);

@@ -6,6 +6,7 @@
  *  - The marker was written during this boot.
  *  - The lock file is exactly as the marker's writer left it, so no other arbiter has run since.
  *  - The downtime was no longer than the longest recorded lease, or no longer than a minute.
+ *  - The directory and every record could be read.
  *  - The writer knew all grants itself, and could record every one.
  *
  * Otherwise the arbiter starts with a grace period, which only costs time. If the writer was itself in a
@@ -58,6 +59,9 @@ struct state_dir {
     bool failed_list_lost; /* some failure is missing from failed_names, so it cannot be repaired */
     bool is_deferring;     /* the records are in `deferred`, and not in the directory */
     struct deferred_files deferred;
+    /* The records that state_dir_open() has read, until state_dir_restore() hands them over. */
+    struct loaded_record *loaded;
+    size_t loaded_count, loaded_capacity;
     uint64_t alive_ms; /* when this arbiter was last known to be serving (CLOCK_BOOTTIME) */
     /* Why the records were not complete at startup, or NULL if they were. */
     const char *start_reason;
@@ -67,7 +71,7 @@ typedef void (*state_dir_record_fn)(void *context, const struct grant_record *re
 
 /*
  * Opens and locks the directory, and creates it with mode 0700 if it is missing. Logs why if it is unusable.
- * Then checks whether the records can be trusted, and sets unknown_since_ms and start_reason.
+ * Then reads the records, checks whether they can be trusted, and sets unknown_since_ms and start_reason.
  *
  * unknown_ms_max is the longest time that any vote can last. records_grants is false with vote_lease=upstream
  * or with etcd. The records here then go out of date, so no later start may trust them.

@@ -267,6 +267,22 @@ TEST(damaged_record_is_deleted_and_the_state_reported_as_incomplete)
     end_life();
 }
 
+TEST(trusted_record_is_restored_even_if_it_cannot_be_read_a_second_time)
+{
+    struct q_failure why;
+
+    begin_knowing_life();
+    persist(name_a);
+    crash();
+    assert_int_equal(pid_lock_take(&lock, lock_path, &why), Q_OK);
+    state_dir_open(&state_dir, state_path, &lock, LONGEST_MS, true);
+    assert_int_equal(state_dir.unknown_since_ms, 0);
+    assert_int_equal(unlinkat(state_dir.fd, "cluster-a.grants", 0), 0);
+    state_dir_restore(&state_dir, on_record, NULL);
+    assert_string_equal(restored, "a");
+    end_life();
+}
+
 TEST(records_are_not_trusted_after_a_failed_write)
 {
     char path[160];

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The arbiter has its records on a disk, as on a NAS. The disk freezes or fills up, or the arbiter is killed."""
 
+import itertools
 import json
 import signal
 
 import pytest
 
+from lab import qnet
+from lab.arbiter import RUN_DIR
 from lab.our_device import DEFAULT_LEASE_MS, check_no_overlap, leases_ended, split, wait_agreed
 from lab.wait import now_ns, wait_for
 
@@ -125,3 +128,31 @@ def test_disk_records_lost_in_split__grace_period_prevents_split_brain(lab, disk
     check_no_overlap(lab)
     cluster.heal()
     cluster.wait_all()
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("call", ["openat", "getdents64", "read"])
+def test_disk_read_error_at_start__grant_is_restored_or_a_grace_period_follows(lab, call):
+    """Each such call on the state directory fails in turn, in a start that finds the record of a vote."""
+    arbiter = lab.arbiter(options=["-s", "off"])
+    state, trace = f"{RUN_DIR}/state", arbiter.host.path("log", "trace")
+    strace = ["/usr/bin/strace", "-D", "-o", "/var/log/trace", f"--trace={call}"]
+    strace += [f"--trace-path={state}{name}" for name in ("", "/marker", "/cluster-alpha.grants")]
+    lab.wires.attach("arb", 100)
+    for number in itertools.count(1):
+        with qnet.Probe(arbiter.address) as node:
+            node.join("alpha", 1, algorithm=qnet.LMS, heartbeat_ms=120000)
+            node.send(qnet.lists([1]))
+            node.wait_vote(qnet.ACK)
+            arbiter.kill()
+        arbiter.wrapper = [*strace, f"--inject={call}:error=EIO:when={number}"]
+        arbiter.start()
+        is_trusted, calls = _trusted_its_records(arbiter), trace.read_text()
+        assert not is_trusted or '"expiring"' in arbiter.tool("-l", "--format=json").out, calls
+        arbiter.wrapper = []
+        arbiter.kill()
+        arbiter.start()
+        arbiter.know_all()
+        if "INJECTED" not in calls:
+            break
+    assert number > 2 and is_trusted, "errors were injected, and only they cost the trust"
