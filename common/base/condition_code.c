@@ -19,6 +19,7 @@ static const char *const names[CONDITION_CODE_COUNT] = {
     [CONDITION_COROSYNC_CONNECTION] = "corosync_connection",
     [CONDITION_COROSYNC_HUNG] = "corosync_hung",
     [CONDITION_COROSYNC_STATE_DIR] = "corosync_state_dir",
+    [CONDITION_DISK_STALLED] = "disk_stalled",
     [CONDITION_DISK_UNWRITABLE] = "disk_unwritable",
     [CONDITION_DSCP_IGNORED] = "dscp_ignored",
     [CONDITION_DUPLICATE_NODE] = "duplicate_node",

@@ -23,13 +23,14 @@
 struct job {
     STAILQ_ENTRY(job) queue;
     struct file_writer_tag tag;
+    uint64_t queued_ms;
     char name[NAME_MAX + 1];
     bool removes;
     size_t size;
     char bytes[];
 };
 
-/* There are no locks: while the thread runs, the main thread touches neither `job` nor `error`. */
+/* There are no locks: while the thread runs, the main thread only reads `job`, and leaves `error` alone. */
 struct file_writer {
     qb_loop_t *loop;
     const char *directory;
@@ -139,6 +140,7 @@ bool file_writer_replace(struct file_writer *writer, const char *name, const voi
     if (job == NULL)
         return false;
     job->tag = tag;
+    job->queued_ms = clock_monotonic_ms();
     snprintf(job->name, sizeof(job->name), "%s", name);
     job->size = size;
     job->removes = bytes == NULL;
@@ -147,6 +149,11 @@ bool file_writer_replace(struct file_writer *writer, const char *name, const voi
     STAILQ_INSERT_TAIL(&writer->queue, job, queue);
     start_next(writer);
     return true;
+}
+
+uint64_t file_writer_waiting_ms(const struct file_writer *writer)
+{
+    return writer->job != NULL ? clock_monotonic_ms() - writer->job->queued_ms : 0;
 }
 
 void file_writer_free(struct file_writer *writer)

@@ -37,6 +37,9 @@ struct file_writer *file_writer_new(qb_loop_t *loop, const char *directory, file
 bool file_writer_replace(struct file_writer *writer, const char *name, const void *bytes, size_t size,
                          struct file_writer_tag tag);
 
+/* Returns the age of the oldest write that has not finished, or 0 if there is none. */
+uint64_t file_writer_waiting_ms(const struct file_writer *writer);
+
 /* Waits up to two seconds for the queued writes, without calling `done`. NULL is allowed. */
 void file_writer_free(struct file_writer *writer);
 

@@ -12,6 +12,7 @@
 #include "qnetd/status/status.h"
 
 #define RETRY_MS 20000 /* a refused device retries within this time */
+#define STALLED_MS 60000
 
 static void review_settings(const struct settings *settings)
 {
@@ -60,12 +61,27 @@ static void review_certificates(const struct tls_facts *facts)
                      expiry);
 }
 
+/*
+ * Warns of a write that does not finish. The write must not count as failed, because the arbiter would then
+ * forget at once which nodes are stale.
+ */
+static void review_disk(const struct durable_dir *dir)
+{
+    condition_update(
+        file_writer_waiting_ms(dir->writer) >= STALLED_MS, CONDITION_DISK_STALLED, LOG_WARNING,
+        "A write to %s has been waiting for over a minute, as it may during a backup. If the arbiter "
+        "restarts now, it may forget which nodes are stale. Check that disk",
+        dir->path);
+}
+
 void status_review(const struct status_source *source)
 {
     const struct group_view *group = source->group;
     char text[STATUS_WARNING_SIZE];
 
     review_settings(source->settings);
+    if (source->durable != NULL)
+        review_disk(source->durable);
     if (source->identity != NULL && source->identity->credentials != NULL)
         review_certificates(tls_credentials_facts(source->identity->credentials));
     if (source->state != NULL && (group != NULL || state_dir_status(source->state) == STATE_DIR_WORKING))

@@ -7,9 +7,10 @@ import signal
 
 import pytest
 
-from lab import qnet
+from lab import doctor, qnet
 from lab.arbiter import RUN_DIR
 from lab.our_device import DEFAULT_LEASE_MS, check_no_overlap, leases_ended, split, wait_agreed
+from lab.services import wait_says
 from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE
@@ -87,6 +88,22 @@ def test_disk_clean_restart__last_node_under_lms_keeps_quorum(lab, disk):
         assert _trusted_its_records(arbiter), arbiter.log
         cluster.hold("the arbiter is back", [3], 10)
     cluster.check_quorate_since([3], start)
+
+
+def test_disk_frozen_for_a_minute__warns_and_still_knows_the_stale_node(lab, disk):
+    """n1 goes off while the disk is frozen, so the arbiter cannot record that n1 is stale."""
+    arbiter, cluster = _start(lab, disk, net={"stale_node": "wait"})
+    wait_agreed(cluster)
+    with disk.frozen():
+        cluster.nodes[1].stop()
+        cluster.hold("the disk is frozen", [2], 45)
+        assert "has been waiting" not in arbiter.log
+        wait_for("the warning", lambda: "has been waiting" in arbiter.log, 60)
+        assert doctor.wait_finding(arbiter, "qnetd.disk_stalled", "may forget")["severity"] == "warning"
+        cluster.nodes[2].stop()
+        cluster.nodes[1].start()
+        wait_says(cluster.nodes[1], "n1 has no quorum", "n2 had quorum last")
+    doctor.wait_gone(arbiter, "qnetd.disk_stalled")
 
 
 def _attach_killer(arbiter, call):
