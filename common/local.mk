@@ -72,6 +72,7 @@ libshell_a_SOURCES = \
 	common/probe/probe.c \
 	common/probe/service_log.c \
 	common/probe/tracker.c \
+	common/probe/tracker_record.c \
 	common/tls/bare_ca.c \
 	common/tls/channel.c \
 	common/tls/channel_bio.c \

@@ -71,20 +71,19 @@ static void describe_failure(struct capture *run, enum q_err err)
  * Saves the answer and the tracker's record for other processes. If this fails, they run the probe
  * themselves.
  */
-static void remember(const struct q_buf *answer, const json_t *record, struct header header)
+static void remember(const struct q_buf *answer, struct tracker_record *record, struct header header)
 {
-    char temporary[sizeof(RECENT) + 16], *text = json_dumps(record, JSON_COMPACT);
+    char temporary[sizeof(RECENT) + 16];
     struct q_buf file = {0};
 
     snprintf(temporary, sizeof(temporary), RECENT ".%d", (int)getpid());
     q_buf_append(&file, &header, sizeof(header));
     q_buf_append(&file, q_buf_bytes(answer), answer->size);
-    text_append(&file, "%s", text != NULL ? text : "");
+    tracker_record_encode(record, &file);
     (void)mkdir(SERVICES_DIRECTORY, 0755);
     if (!file.failed)
         (void)file_replace(AT_FDCWD, RECENT, temporary, q_buf_bytes(&file), file.size);
     q_buf_fini(&file);
-    free(text);
 }
 
 /* Reads what remember() has saved. Returns a header of zeros if there is nothing, or it is damaged. */
@@ -99,18 +98,16 @@ static struct header read_recent(struct q_buf *file)
 }
 
 /* Applies the tracker's saved record to a report from the time `answered_ms`. Returns the updated record. */
-static json_t *track(const struct q_buf *file, struct header saved, struct services_report *report,
-                     uint64_t answered_ms)
+static struct tracker_record track(const struct q_buf *file, struct header saved,
+                                   struct services_report *report, uint64_t answered_ms)
 {
     int64_t wall_ms = clock_wall_ms() - (int64_t)(clock_monotonic_ms() - answered_ms);
     size_t start = sizeof(saved) + saved.answer_size;
-    json_t *record = NULL;
+    struct tracker_record record = {0};
 
     if (saved.answered_ms != 0 && answered_ms < saved.answered_ms + GAP_MS)
-        record = json_loadb((const char *)q_buf_bytes(file) + start, file->size - start, 0, NULL);
-    if (record == NULL)
-        record = json_object();
-    tracker_step(record, report, answered_ms, wall_ms / 1000);
+        tracker_record_decode(&record, q_buf_bytes(file) + start, file->size - start);
+    tracker_step(&record, report, answered_ms, wall_ms / 1000);
     return record;
 }
 
@@ -121,9 +118,12 @@ bool services_probe_recall(struct services_report *report)
     bool is_recent = clock_monotonic_ms() < saved.until_ms;
 
     if (is_recent) {
+        struct tracker_record record;
+
         services_decode(q_buf_bytes(&file) + sizeof(saved), saved.answer_size, report);
         report->is_cached = true;
-        json_decref(track(&file, saved, report, saved.answered_ms));
+        record = track(&file, saved, report, saved.answered_ms);
+        tracker_record_fini(&record);
     }
     q_buf_fini(&file);
     return is_recent;
@@ -134,12 +134,12 @@ bool services_probe_recall(struct services_report *report)
  * answer is dated at the probe's start. Otherwise a slow probe would make a service seem to have run for
  * longer than was observed.
  */
-static json_t *take_answer(struct capture *run, enum q_err err, uint64_t start_ms,
-                           struct services_report *report)
+static struct tracker_record take_answer(struct capture *run, enum q_err err, uint64_t start_ms,
+                                         struct services_report *report)
 {
     struct q_buf file = {0};
     struct header saved = read_recent(&file);
-    json_t *record;
+    struct tracker_record record;
 
     if (err != Q_OK || run->status != 0)
         describe_failure(run, err);
@@ -157,7 +157,7 @@ uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_
     enum q_err err = capture_run(&run);
     uint64_t took_ms = clock_monotonic_ms() - start_ms;
     uint64_t pause_ms = MIN(MAX(run.cpu_us * PAUSE_FACTOR / 1000, SERVICES_PAUSE_MS_MIN), PAUSE_MS_MAX);
-    json_t *record;
+    struct tracker_record record;
 
     if (err == Q_ERR_AGAIN && timeout_ms < SERVICES_PROBE_TIMEOUT_MS && services_probe_recall(report)) {
         q_buf_fini(&run.output);
@@ -166,12 +166,12 @@ uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_
     record = take_answer(&run, err, start_ms, report);
     report->digest = hash_bytes_32(q_buf_bytes(&run.output), run.output.size);
     /* If another process has overtaken our probe, saving our answer would bring an old state back. */
-    if (!tracker_has_later_answer(record, start_ms))
-        remember(&run.output, record,
+    if (!tracker_has_later_answer(&record, start_ms))
+        remember(&run.output, &record,
                  (struct header){.answered_ms = start_ms,
                                  .until_ms = start_ms + 2 * took_ms + pause_ms + OVERDUE_MS,
                                  .answer_size = run.output.size});
-    json_decref(record);
+    tracker_record_fini(&record);
     q_buf_fini(&run.output);
     return (uint32_t)pause_ms;
 }
@@ -181,12 +181,14 @@ void services_probe_forecast(const char *question, uint64_t timeout_ms, struct s
     const char *argv[] = {find_probe(), NULL};
     struct capture run = {.argv = argv, .timeout_ms = timeout_ms, .cancel_fd = -1};
     uint64_t start_ms = clock_monotonic_ms();
+    struct tracker_record record;
     enum q_err err;
 
     setenv(SERVICES_FORECAST_VARIABLE, question, true);
     err = capture_run(&run);
     unsetenv(SERVICES_FORECAST_VARIABLE);
-    json_decref(take_answer(&run, err, start_ms, report));
+    record = take_answer(&run, err, start_ms, report);
+    tracker_record_fini(&record);
     q_buf_fini(&run.output);
 }
 

@@ -1,35 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The record is JSON, because several processes share it through a file. All times in it are monotonic.
- *
- *   answered_ms   the time of the previous answer
- *   current_ms    the time of the latest answer from a manager that knew the whole cluster
- *   services      an entry for each service, by name, with any of these members:
- *     last_node       where the service last ran
- *     pending_ms      since when the service has not been running
- *     failure_times   the set of failures that have been seen already
- *     failed_on       the node of the latest failure; present while the service is unproven
- *     failed_ms       the first failure since the service was last proven
- *     keeps_failing   see rule 2 in tracker.h
- *     hang_s          the timeout that a monitor has run into since the service was last proven
- *     observed_ms     when the service's state was last known
- *     monitor_s       the monitors' interval, once an instance has been seen with one
- *     ran_on          where the service has run since its last stop was counted
- *     is_restarting   the guest has stopped on that node, and HA is going to start it
- *     stops           the time and node of each of the latest stops (rule 5 in tracker.h)
- *     stopped_on      the node of the last of those
- *     often_until_ms  until when the service counts as stopping often
- *     instances       for each running instance, since when it is unproven; or true if it is proven
- *     success_ids     for each instance, its success_id when it was last seen to run
- *     refuted_ids     for each instance, its success_id before its latest failure (rule 6 in tracker.h)
- *     deadlines       when the start and the promotion of each of the service's resources time out
- *     is_forfeited    see rule 4 in tracker.h
- *     waits           the milliseconds spent waiting for each service's operations
- */
 #include "common/probe/tracker.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -47,7 +18,9 @@
 
 /* What one step has found out about one service. */
 struct notes {
-    json_t *entry, *next_instances;
+    struct tracked_service *entry;
+    /* The instances that run now. They replace entry->runs. */
+    tracked_runs next_runs;
     /* The longest monitor_s of the service's instances. */
     uint32_t monitor_s;
     /*
@@ -66,7 +39,7 @@ struct notes {
 
 struct step {
     struct services_report *report;
-    const json_t *record;
+    struct tracker_record *record;
     /* An array that is indexed like report->summaries. */
     struct notes *notes;
     int64_t now_ms, wall_s;
@@ -77,55 +50,89 @@ struct step {
 
 /* ---- the record ---- */
 
-static bool has(const json_t *object, const char *key)
+static void set_node(const struct step *step, char name[SERVICES_TEXT_SIZE], uint32_t node)
 {
-    return json_object_get(object, key) != NULL;
+    memcpy(name, step->report->nodes[node].name, SERVICES_TEXT_SIZE);
 }
 
-static int64_t get(const json_t *object, const char *key, int64_t otherwise)
+static uint32_t get_node(const struct step *step, const char *name)
 {
-    return has(object, key) ? json_integer_value(json_object_get(object, key)) : otherwise;
+    return services_node_index(step->report, name);
 }
 
-static void set(json_t *object, const char *key, int64_t value)
+/* Returns whether the service has failed, and has not been proven since. */
+static bool has_failed(const struct tracked_service *entry)
 {
-    json_object_set_new(object, key, json_integer(value));
+    return entry->failed_on[0] != '\0';
 }
 
-static void set_flag(json_t *object, const char *key)
+/* Returns how the instance ran in its present role at the previous answer, or NULL if it did not. */
+static const struct tracked_run *find_run(const struct tracked_service *entry, const struct service *instance)
 {
-    json_object_set_new(object, key, json_true());
+    for (size_t i = 0; i < entry->runs.count; i++) {
+        const struct tracked_run *run = &entry->runs.items[i];
+
+        if (run->node_bit == instance->node_bit && run->is_promoted == instance->is_promoted &&
+            strcmp(run->instance, instance->name) == 0)
+            return run;
+    }
+    return NULL;
 }
 
-/* Returns the nested object under `key`, and creates it if necessary. */
-static json_t *child(json_t *object, const char *key)
+/* Finds or adds the results of an instance. */
+static struct tracked_result *get_result(struct tracked_service *entry, const struct service *instance)
 {
-    if (!has(object, key))
-        json_object_set_new(object, key, json_object());
-    return json_object_get(object, key);
+    struct tracked_result *result;
+
+    for (size_t i = 0; i < entry->results.count; i++) {
+        result = &entry->results.items[i];
+        if (result->node_bit == instance->node_bit && strcmp(result->instance, instance->name) == 0)
+            return result;
+    }
+    result = TRACKED_APPEND(entry->results);
+    memcpy(result->instance, instance->name, sizeof(result->instance));
+    result->node_bit = instance->node_bit;
+    return result;
 }
 
-static void set_node(const struct step *step, json_t *entry, const char *key, uint32_t node)
+/* Finds or adds the start or promotion that the instance has in flight. */
+static struct tracked_operation *get_operation(struct tracked_service *entry, const struct service *instance)
 {
-    json_object_set_new(entry, key, json_string(step->report->nodes[node].name));
+    bool is_promotion = instance->state == INSTANCE_PROMOTING;
+    struct tracked_operation *operation;
+
+    for (size_t i = 0; i < entry->operations.count; i++) {
+        operation = &entry->operations.items[i];
+        if (operation->is_promotion == is_promotion && strcmp(operation->instance, instance->name) == 0)
+            return operation;
+    }
+    operation = TRACKED_APPEND(entry->operations);
+    memcpy(operation->instance, instance->name, sizeof(operation->instance));
+    operation->is_promotion = is_promotion;
+    return operation;
 }
 
-static uint32_t get_node(const struct step *step, const json_t *entry, const char *key)
+/* Returns the entry's wait for this service, or NULL. */
+static struct tracked_wait *find_wait(const struct tracked_service *entry, const char *service)
 {
-    return services_node_index(step->report, json_string_value(json_object_get(entry, key)));
+    for (size_t i = 0; i < entry->waits.count; i++) {
+        if (strcmp(entry->waits.items[i].service, service) == 0)
+            return &entry->waits.items[i];
+    }
+    return NULL;
 }
 
-static void end_wait(json_t *entry)
+static void end_wait(struct tracked_service *entry)
 {
-    json_object_del(entry, "pending_ms");
-    json_object_del(entry, "waits");
+    entry->pending_ms = 0;
+    entry->waits.count = 0;
 }
 
-static void end_series_of_failures(json_t *entry)
+static void end_series_of_failures(struct tracked_service *entry)
 {
-    json_object_del(entry, "failed_ms");
-    json_object_del(entry, "keeps_failing");
-    json_object_del(entry, "is_forfeited");
+    entry->failed_ms = 0;
+    entry->keeps_failing = false;
+    entry->is_forfeited = false;
 }
 
 /* ---- failures ---- */
@@ -134,21 +141,20 @@ static void end_series_of_failures(json_t *entry)
  * Remembers the failure, and returns whether it was already known. Old failures are kept too, because a
  * failure may vanish from the manager's list and then reappear.
  */
-static bool remember_failure(json_t *entry, const struct service_failure *failure)
+static bool remember_failure(struct tracked_service *entry, const struct service_failure *failure)
 {
-    json_t *times = child(entry, "failure_times");
-    char key[24];
+    size_t i = 0;
     bool was_known;
 
-    snprintf(key, sizeof(key), "%" PRId64, failure->time);
-    /*
-     * Delete the key and add it again, which moves it to the end. The first key is then the failure that was
-     * listed least recently, and is dropped if there are too many.
-     */
-    was_known = json_object_del(times, key) == 0;
-    set_flag(times, key);
-    if (json_object_size(times) > FAILURE_TIMES_MAX)
-        json_object_del(times, json_object_iter_key(json_object_iter(times)));
+    while (i < entry->failure_times.count && entry->failure_times.items[i] != failure->time)
+        i++;
+    was_known = i < entry->failure_times.count;
+    /* Move the failure to the end. If there are too many, drop the one that was listed least recently. */
+    if (was_known)
+        ARRAY_REMOVE(entry->failure_times.items, entry->failure_times.count, i);
+    *TRACKED_APPEND(entry->failure_times) = failure->time;
+    if (entry->failure_times.count > FAILURE_TIMES_MAX)
+        ARRAY_REMOVE(entry->failure_times.items, entry->failure_times.count, 0);
     return was_known;
 }
 
@@ -169,8 +175,8 @@ static void note_failure(struct step *step, const struct service_failure *failur
      * Limit the age, in case the other node's clock is wrong. The previous answer did not list this failure,
      * so it must have happened since.
      */
-    if (has(step->record, "current_ms"))
-        age_ms = MIN(age_ms, step->now_ms - get(step->record, "current_ms", 0));
+    if (step->record->current_ms != 0)
+        age_ms = MIN(age_ms, step->now_ms - step->record->current_ms);
     if (is_running && age_ms > PENDING_MS + notes->monitor_s * INT64_C(1000))
         return;
     notes->failed_nodes |= failure->node_bit;
@@ -187,27 +193,27 @@ static void note_failure(struct step *step, const struct service_failure *failur
 /* Applies rules 2 and 4 of tracker.h to a failure that has interrupted the whole service. */
 static void count_failure(const struct step *step, const struct notes *notes)
 {
-    json_t *entry = notes->entry;
-    int64_t first_ms = get(entry, "failed_ms", notes->new_failure_ms);
+    struct tracked_service *entry = notes->entry;
+    int64_t first_ms = entry->failed_ms != 0 ? entry->failed_ms : notes->new_failure_ms;
 
-    if (notes->new_failure->is_of_start || has(entry, "deadlines") || has(entry, "failed_ms"))
-        set_flag(entry, "is_forfeited");
+    if (notes->new_failure->is_of_start || entry->operations.count > 0 || entry->failed_ms != 0)
+        entry->is_forfeited = true;
     if (notes->new_failure_ms - first_ms >= PENDING_MS)
-        set_flag(entry, "keeps_failing");
-    set(entry, "failed_ms", first_ms);
-    set(entry, "hang_s", MAX(get(entry, "hang_s", 0), notes->new_failure->timeout_s));
-    set_node(step, entry, "failed_on", notes->new_failure->node);
+        entry->keeps_failing = true;
+    entry->failed_ms = first_ms;
+    entry->hang_s = MAX(entry->hang_s, notes->new_failure->timeout_s);
+    set_node(step, entry->failed_on, notes->new_failure->node);
 }
 
 /* ---- proving that a service works ---- */
 
-static int64_t time_to_prove_ms(const json_t *entry, const struct service *instance)
+static int64_t time_to_prove_ms(const struct tracked_service *entry, const struct service *instance)
 {
     int64_t interval_s = instance->monitor_s;
 
-    if (interval_s == 0 && has(entry, "monitor_s"))
+    if (interval_s == 0 && entry->monitor_s != 0)
         interval_s = FIRST_MONITOR_S;
-    return (interval_s + get(entry, "hang_s", 0) + MONITOR_MARGIN_S) * 1000;
+    return (interval_s + entry->hang_s + MONITOR_MARGIN_S) * 1000;
 }
 
 /*
@@ -219,25 +225,24 @@ static void follow_running_instance(struct step *step, struct service *instance)
     const struct service_summary *service = &step->report->summaries[instance->summary];
     struct notes *notes = &step->notes[instance->summary];
     uint64_t bit = instance->node_bit;
-    char key[2 * SERVICES_NAME_SIZE];
-    const json_t *before = NULL;
+    const struct tracked_run *before = NULL;
+    struct tracked_run *run = TRACKED_APPEND(notes->next_runs);
     int64_t since_ms = step->now_ms;
     bool needs_proof =
-        has(notes->entry, "failed_on") || notes->new_failure != NULL || (notes->suspect_nodes & bit) != 0;
+        has_failed(notes->entry) || notes->new_failure != NULL || (notes->suspect_nodes & bit) != 0;
 
-    snprintf(key, sizeof(key), "%d %s %" PRIx64, instance->is_promoted, instance->name, bit);
+    *run = (struct tracked_run){.node_bit = bit, .is_promoted = instance->is_promoted};
+    memcpy(run->instance, instance->name, sizeof(run->instance));
     if ((notes->failed_nodes & bit) == 0)
-        before = json_object_get(json_object_get(notes->entry, "instances"), key);
+        before = find_run(notes->entry, instance);
     if (before != NULL) {
-        needs_proof = !json_is_true(before);
-        since_ms = json_integer_value(before);
+        needs_proof = before->unproven_ms != 0;
+        since_ms = before->unproven_ms;
         notes->has_survivor |= service->needs_promotion ? instance->is_promoted : !needs_proof;
     }
     if (needs_proof && step->now_ms - since_ms < time_to_prove_ms(notes->entry, instance)) {
         instance->state = INSTANCE_UNPROVEN;
-        set(notes->next_instances, key, since_ms);
-    } else {
-        set_flag(notes->next_instances, key);
+        run->unproven_ms = since_ms;
     }
 }
 
@@ -249,32 +254,34 @@ static void keep_failure(const struct notes *notes, struct service *instance)
 {
     bool has_just_failed =
         instance->state == INSTANCE_FAILED && (notes->failed_nodes & instance->node_bit) != 0;
-    char key[2 * SERVICES_NAME_SIZE];
+    struct tracked_result *result;
 
-    snprintf(key, sizeof(key), "%s %" PRIx64, instance->name, instance->node_bit);
-    if (has_just_failed && instance->success_id == get(json_object_get(notes->entry, "success_ids"), key, 0))
-        set(child(notes->entry, "refuted_ids"), key, instance->success_id);
-    if (instance->state != INSTANCE_RUNNING || instance->success_id == 0)
+    if (instance->success_id == 0)
         return;
-    set(child(notes->entry, "success_ids"), key, instance->success_id);
-    if (instance->success_id == get(json_object_get(notes->entry, "refuted_ids"), key, 0))
+    result = get_result(notes->entry, instance);
+    if (has_just_failed && instance->success_id == result->success_id)
+        result->refuted_id = instance->success_id;
+    if (instance->state != INSTANCE_RUNNING)
+        return;
+    result->success_id = instance->success_id;
+    if (instance->success_id == result->refuted_id)
         instance->state = INSTANCE_FAILED;
 }
 
 static void follow_instance(struct step *step, struct service *instance)
 {
     bool has_issue = step->report->summaries[instance->summary].issue != SERVICES_NO_INDEX;
-    json_t *entry = step->notes[instance->summary].entry;
+    struct tracked_service *entry = step->notes[instance->summary].entry;
 
     keep_failure(&step->notes[instance->summary], instance);
     if (instance->monitor_s > 0)
-        set(entry, "monitor_s", step->notes[instance->summary].monitor_s);
+        entry->monitor_s = step->notes[instance->summary].monitor_s;
     if (!has_issue)
-        set_node(step, entry, "last_node", instance->node);
+        set_node(step, entry->last_node, instance->node);
     if (instance->state == INSTANCE_RUNNING)
         follow_running_instance(step, instance);
     else if (instance->state == INSTANCE_FAILED && has_issue)
-        set_node(step, entry, "failed_on", instance->node);
+        set_node(step, entry->failed_on, instance->node);
 }
 
 static void add_issue(struct services_report *report, uint32_t index, enum service_cause cause, uint32_t node)
@@ -295,35 +302,36 @@ static void add_unproven_issue(struct step *step, uint32_t index)
 {
     const struct notes *notes = &step->notes[index];
 
-    if (!has(notes->entry, "failed_on") && notes->latest_failure != NULL)
-        set_node(step, notes->entry, "failed_on", notes->latest_failure->node);
-    add_issue(step->report, index, CAUSE_RESTARTING, get_node(step, notes->entry, "failed_on"));
+    if (!has_failed(notes->entry) && notes->latest_failure != NULL)
+        set_node(step, notes->entry->failed_on, notes->latest_failure->node);
+    add_issue(step->report, index, CAUSE_RESTARTING, get_node(step, notes->entry->failed_on));
 }
 
 /* ---- stops that add up: rule 5 in tracker.h ---- */
 
 /* Counts a stop on the node where the service has run. */
-static void count_stop(const struct step *step, json_t *entry)
+static void count_stop(const struct step *step, struct tracked_service *entry)
 {
     bool is_guest = services_are_guests(step->report);
     unsigned count = 0, limit = is_guest ? SERVICES_GUEST_RESTARTS_MANY : SERVICES_STOPS_MANY;
-    json_t *stops = child(entry, "stops"), *ran_on = json_object_get(entry, "ran_on"), *node;
-    const char *time;
-    char now[24];
+    struct tracked_stop *stop;
 
-    snprintf(now, sizeof(now), "%" PRId64, step->now_ms);
-    json_object_set(stops, now, ran_on);
-    json_object_set(entry, "stopped_on", ran_on);
-    if (json_object_size(stops) > STOPS_MAX)
-        json_object_del(stops, json_object_iter_key(json_object_iter(stops)));
-    json_object_foreach(stops, time, node)
-    {
-        if (step->now_ms - strtoll(time, NULL, 10) <= SERVICES_STOPS_WINDOW_S * INT64_C(1000))
-            count += !is_guest || json_equal(node, ran_on);
+    /* A step that is repeated must not count its stop twice. */
+    if (entry->stops.count > 0 && entry->stops.items[entry->stops.count - 1].time_ms == step->now_ms)
+        entry->stops.count--;
+    stop = TRACKED_APPEND(entry->stops);
+    stop->time_ms = step->now_ms;
+    memcpy(stop->node, entry->ran_on, sizeof(stop->node));
+    if (entry->stops.count > STOPS_MAX)
+        ARRAY_REMOVE(entry->stops.items, entry->stops.count, 0);
+    for (size_t i = 0; i < entry->stops.count; i++) {
+        stop = &entry->stops.items[i];
+        if (step->now_ms - stop->time_ms <= SERVICES_STOPS_WINDOW_S * INT64_C(1000))
+            count += !is_guest || strcmp(stop->node, entry->ran_on) == 0;
     }
-    if (count >= limit || step->now_ms < get(entry, "often_until_ms", 0))
-        set(entry, "often_until_ms", step->now_ms + SERVICES_STOPS_CALM_S * INT64_C(1000));
-    json_object_del(entry, "ran_on");
+    if (count >= limit || step->now_ms < entry->often_until_ms)
+        entry->often_until_ms = step->now_ms + SERVICES_STOPS_CALM_S * INT64_C(1000);
+    entry->ran_on[0] = '\0';
 }
 
 /* Returns the first node in a mask, or node_count if the mask has only remote nodes. */
@@ -340,9 +348,9 @@ static uint32_t first_node(const struct services_report *report, uint64_t nodes)
 static bool has_stopped(const struct step *step, const struct service_summary *service,
                         const struct notes *notes)
 {
-    uint64_t ran_on = services_node_bit(get_node(step, notes->entry, "ran_on"));
+    uint64_t ran_on = services_node_bit(get_node(step, notes->entry->ran_on));
 
-    if (has(notes->entry, "is_restarting"))
+    if (notes->entry->is_restarting)
         return (service->nodes[INSTANCE_RUNNING] & ran_on) != 0;
     if (service->issue != SERVICES_NO_INDEX && service->nodes[INSTANCE_FAILED] != 0)
         return true;
@@ -356,37 +364,38 @@ static void follow_stops(struct step *step, uint32_t index)
     const struct service_summary *service = &report->summaries[index];
     uint64_t running = service->nodes[INSTANCE_RUNNING] | service->nodes[INSTANCE_UNPROVEN];
     bool has_issue = service->issue != SERVICES_NO_INDEX;
-    json_t *entry = step->notes[index].entry;
+    struct tracked_service *entry = step->notes[index].entry;
 
-    if (has(entry, "ran_on") && has_stopped(step, service, &step->notes[index]))
+    if (entry->ran_on[0] != '\0' && has_stopped(step, service, &step->notes[index]))
         count_stop(step, entry);
     if (!has_issue && running != 0) {
-        set_node(step, entry, "ran_on", first_node(report, running));
-        json_object_del(entry, "is_restarting");
+        set_node(step, entry->ran_on, first_node(report, running));
+        entry->is_restarting = false;
     } else if (!has_issue && service->is_disabled) {
-        json_object_del(entry, "ran_on");
+        entry->ran_on[0] = '\0';
         return;
     } else if (has_issue && services_are_guests(report) &&
-               report->nodes[get_node(step, entry, "ran_on")].unavailable[0] == '\0') {
-        set_flag(entry, "is_restarting");
+               report->nodes[get_node(step, entry->ran_on)].unavailable[0] == '\0') {
+        entry->is_restarting = true;
     }
-    if (step->now_ms < get(entry, "often_until_ms", 0))
-        add_issue(report, index, CAUSE_STOPS_OFTEN, get_node(step, entry, "stopped_on"));
+    if (entry->stops.count > 0 && step->now_ms < entry->often_until_ms)
+        add_issue(report, index, CAUSE_STOPS_OFTEN,
+                  get_node(step, entry->stops.items[entry->stops.count - 1].node));
 }
 
 /* ---- waiting ---- */
 
 static void follow_issue(struct step *step, struct service *issue)
 {
-    json_t *entry = step->notes[issue->summary].entry;
-    int64_t since_ms = get(entry, "pending_ms", step->pending_ms);
+    struct tracked_service *entry = step->notes[issue->summary].entry;
+    int64_t since_ms = entry->pending_ms != 0 ? entry->pending_ms : step->pending_ms;
 
-    if (issue->cause == CAUSE_STARTING && has(entry, "failed_on")) {
+    if (issue->cause == CAUSE_STARTING && has_failed(entry)) {
         issue->cause = CAUSE_RESTARTING;
-        issue->node = get_node(step, entry, "failed_on");
+        issue->node = get_node(step, entry->failed_on);
     } else if (issue->node == step->report->node_count &&
                (issue->cause == CAUSE_STARTING || issue->cause == CAUSE_UNPLACED)) {
-        issue->node = get_node(step, entry, "last_node");
+        issue->node = get_node(step, entry->last_node);
     }
     if (issue->cause == CAUSE_UNPLACED && !step->report->summaries[issue->summary].has_failure)
         end_series_of_failures(entry);
@@ -395,7 +404,7 @@ static void follow_issue(struct step *step, struct service *issue)
         end_wait(entry);
         return;
     }
-    set(entry, "pending_ms", since_ms);
+    entry->pending_ms = since_ms;
     issue->pending_s = MAX(issue->pending_s, (uint32_t)((step->now_ms - since_ms) / 1000));
 }
 
@@ -407,12 +416,12 @@ static void note_observation(const struct step *step, const struct service_summa
                              const struct notes *notes)
 {
     bool is_running = (service->nodes[INSTANCE_RUNNING] | service->nodes[INSTANCE_UNPROVEN]) != 0;
-    int64_t gap_ms = step->now_ms - get(notes->entry, "observed_ms", step->now_ms);
+    int64_t gap_ms = step->now_ms - notes->entry->observed_ms;
 
-    if (gap_ms > PENDING_MS + notes->monitor_s * INT64_C(1000))
+    if (notes->entry->observed_ms != 0 && gap_ms > PENDING_MS + notes->monitor_s * INT64_C(1000))
         end_series_of_failures(notes->entry);
     if (!step->report->is_outdated && (is_running || service->issue != SERVICES_NO_INDEX))
-        set(notes->entry, "observed_ms", step->now_ms);
+        notes->entry->observed_ms = step->now_ms;
 }
 
 /* Returns whether the service has instances, but none that runs or may run. */
@@ -429,7 +438,8 @@ static void follow_service(struct step *step, uint32_t index)
     struct service_summary *service = &step->report->summaries[index];
     struct notes *notes = &step->notes[index];
 
-    json_object_set_new(notes->entry, "instances", notes->next_instances);
+    free(notes->entry->runs.items);
+    notes->entry->runs = notes->next_runs;
     note_observation(step, service, notes);
     /* Add an issue if no instance runs. A custom probe may list a failed instance without an issue. */
     if (service->issue == SERVICES_NO_INDEX && !service->is_disabled && has_only_inactive_instances(service))
@@ -444,16 +454,16 @@ static void follow_service(struct step *step, uint32_t index)
         follow_issue(step, &step->report->issues[service->issue]);
     } else if ((service->nodes[INSTANCE_RUNNING] & ~service->nodes[INSTANCE_UNPROVEN]) != 0) {
         /* On at least one node, every part of the service is known to work. So forget its failures. */
-        json_object_del(notes->entry, "failed_on");
-        json_object_del(notes->entry, "hang_s");
+        notes->entry->failed_on[0] = '\0';
+        notes->entry->hang_s = 0;
         end_series_of_failures(notes->entry);
     } else if (service->nodes[INSTANCE_UNPROVEN] != 0) {
         add_unproven_issue(step, index);
     } else if (service->is_disabled) {
         end_series_of_failures(notes->entry);
     }
-    service->keeps_failing = has(notes->entry, "keeps_failing");
-    service->monitor_s = (uint32_t)get(notes->entry, "monitor_s", 0);
+    service->keeps_failing = notes->entry->keeps_failing;
+    service->monitor_s = (uint32_t)notes->entry->monitor_s;
 }
 
 /*
@@ -464,42 +474,42 @@ static void follow_operation(struct step *step, const struct service *instance)
 {
     struct notes *notes = &step->notes[instance->summary];
     bool is_retry = (notes->suspect_nodes & instance->node_bit) != 0 && notes->latest_failure->is_of_start;
-    char key[2 * SERVICES_NAME_SIZE];
-    json_t *deadlines;
+    struct tracked_operation *operation;
 
     if (instance->state != INSTANCE_STARTING && instance->state != INSTANCE_PROMOTING)
         return;
     notes->is_in_flight = true;
-    deadlines = child(notes->entry, "deadlines");
-    snprintf(key, sizeof(key), "%s %s", instance->state == INSTANCE_STARTING ? "start" : "promote",
-             instance->name);
+    operation = get_operation(notes->entry, instance);
     if (is_retry)
-        set(deadlines, key, step->now_ms);
-    else if (!has(deadlines, key))
-        set(deadlines, key, step->now_ms + instance->timeout_s * INT64_C(1000));
-    if (step->now_ms >= get(deadlines, key, 0))
-        set_flag(notes->entry, "is_forfeited");
+        operation->deadline_ms = step->now_ms;
+    else if (operation->deadline_ms == 0)
+        operation->deadline_ms = step->now_ms + instance->timeout_s * INT64_C(1000);
+    if (step->now_ms >= operation->deadline_ms)
+        notes->entry->is_forfeited = true;
 }
 
 /* Adds the time since the previous answer to the service's wait for an operation (rule 4 in tracker.h). */
 static void count_wait(struct step *step, uint32_t index)
 {
     struct service_summary *service = &step->report->summaries[index];
-    json_t *entry = step->notes[index].entry;
+    struct tracked_service *entry = step->notes[index].entry;
     uint32_t awaited = step->notes[index].is_in_flight ? index : service->awaited;
-    int64_t since_ms = MAX(get(entry, "pending_ms", 0), get(step->record, "answered_ms", 0));
-    const char *name;
+    int64_t since_ms = MAX(entry->pending_ms, step->record->answered_ms);
+    struct tracked_wait *wait;
 
     service->awaited = SERVICES_NO_INDEX;
-    if (awaited == SERVICES_NO_INDEX || !has(entry, "pending_ms") || step->awaits_fencing ||
+    if (awaited == SERVICES_NO_INDEX || entry->pending_ms == 0 || step->awaits_fencing ||
         step->report->is_outdated)
         return;
-    if (!step->notes[awaited].is_in_flight || has(step->notes[awaited].entry, "is_forfeited") ||
-        has(entry, "is_forfeited"))
+    if (!step->notes[awaited].is_in_flight || step->notes[awaited].entry->is_forfeited || entry->is_forfeited)
         return;
     service->awaited = awaited;
-    name = step->report->summaries[awaited].name;
-    set(child(entry, "waits"), name, get(json_object_get(entry, "waits"), name, 0) + step->now_ms - since_ms);
+    wait = find_wait(entry, step->report->summaries[awaited].name);
+    if (wait == NULL) {
+        wait = TRACKED_APPEND(entry->waits);
+        memcpy(wait->service, step->report->summaries[awaited].name, sizeof(wait->service));
+    }
+    wait->length_ms += step->now_ms - since_ms;
 }
 
 /*
@@ -509,19 +519,20 @@ static void count_wait(struct step *step, uint32_t index)
 static void report_waits(struct step *step, uint32_t index)
 {
     struct service_summary *service = &step->report->summaries[index];
-    const json_t *entry = step->notes[index].entry, *waits = json_object_get(entry, "waits");
+    const struct tracked_service *entry = step->notes[index].entry;
 
-    if (waits == NULL || has(entry, "is_forfeited") || step->awaits_fencing)
+    if (entry->waits.count == 0 || entry->is_forfeited || step->awaits_fencing)
         return;
     for (uint32_t other = 0; other < step->report->summary_count; other++) {
-        uint32_t seconds = (uint32_t)(get(waits, step->report->summaries[other].name, 0) / 1000);
+        const struct tracked_wait *wait = find_wait(entry, step->report->summaries[other].name);
+        uint32_t seconds = wait != NULL ? (uint32_t)(wait->length_ms / 1000) : 0;
         int shortest = 0;
 
         for (int i = 1; i < SERVICES_WAITS_MAX; i++) {
             if (service->waits[i].seconds < service->waits[shortest].seconds)
                 shortest = i;
         }
-        if (seconds > service->waits[shortest].seconds && !has(step->notes[other].entry, "is_forfeited")) {
+        if (seconds > service->waits[shortest].seconds && !step->notes[other].entry->is_forfeited) {
             service->waits[shortest].summary = other;
             service->waits[shortest].seconds = seconds;
         }
@@ -535,49 +546,45 @@ static void report_waits(struct step *step, uint32_t index)
  * the manager: the manager takes over the longest wait of its services, and they take over the manager's when
  * it is back. But if a wait was long enough to be an outage itself, the next one starts anew.
  */
-static int64_t start_of_wait(const struct step *step, json_t *entries)
+static int64_t start_of_wait(const struct step *step)
 {
     int64_t start_ms = step->now_ms;
-    const char *name;
-    json_t *entry;
 
-    json_object_foreach(entries, name, entry)
-    {
-        int64_t since_ms = get(entry, "pending_ms", step->now_ms);
-        bool is_taken_over = step->report->is_stopped || strcmp(name, step->report->manager) == 0;
+    for (size_t i = 0; i < step->record->services.count; i++) {
+        const struct tracked_service *entry = step->record->services.items[i];
+        bool is_taken_over = step->report->is_stopped || strcmp(entry->name, step->report->manager) == 0;
 
-        if (is_taken_over && step->now_ms - since_ms < PENDING_MS)
-            start_ms = MIN(start_ms, since_ms);
+        if (is_taken_over && entry->pending_ms != 0 && step->now_ms - entry->pending_ms < PENDING_MS)
+            start_ms = MIN(start_ms, entry->pending_ms);
     }
     return start_ms;
 }
 
 /*
- * Finds or adds the entry of each service, and returns a new object of all entries to keep. While the manager
- * is stopped or starting, it lists no services. Their entries are then kept too, so that their failures are
- * not forgotten.
+ * Finds or adds the entry of each service, and removes the other entries. While the manager is stopped or
+ * starting, it lists no services. Their entries are then kept, so that their failures are not forgotten.
  */
-static json_t *find_entries(struct step *step, json_t *entries)
+static void find_entries(struct step *step)
 {
     const struct services_report *report = step->report;
-    json_t *kept = json_object(), *entry;
-    const char *name;
 
     for (uint32_t i = 0; i < report->summary_count; i++) {
-        json_object_set(kept, report->summaries[i].name, child(entries, report->summaries[i].name));
-        step->notes[i].entry = json_object_get(kept, report->summaries[i].name);
-        step->notes[i].next_instances = json_object();
+        step->notes[i].entry = tracker_record_get(step->record, report->summaries[i].name);
+        step->notes[i].entry->is_listed = true;
     }
-    json_object_foreach(entries, name, entry)
-    {
-        if (has(kept, name) || !(report->is_stopped || report->is_outdated))
-            continue;
-        end_wait(entry);
-        json_object_del(entry, "deadlines");
-        json_object_del(entry, "instances");
-        json_object_set(kept, name, entry);
+    for (size_t i = step->record->services.count; i-- > 0;) {
+        struct tracked_service *entry = step->record->services.items[i];
+
+        if (entry->is_listed) {
+            entry->is_listed = false;
+        } else if (report->is_stopped || report->is_outdated) {
+            end_wait(entry);
+            entry->operations.count = 0;
+            entry->runs.count = 0;
+        } else {
+            tracker_record_remove(step->record, i);
+        }
     }
-    return kept;
 }
 
 static void apply_rules(struct step *step)
@@ -601,14 +608,15 @@ static void apply_rules(struct step *step)
     for (uint32_t i = 0; i < report->service_count; i++)
         follow_operation(step, &report->services[i]);
     for (uint32_t i = 0; i < report->summary_count; i++) {
-        if (!step->notes[i].is_in_flight && !has(step->notes[i].entry, "pending_ms"))
-            json_object_del(step->notes[i].entry, "deadlines");
+        if (!step->notes[i].is_in_flight && step->notes[i].entry->pending_ms == 0)
+            step->notes[i].entry->operations.count = 0;
         count_wait(step, i);
         report_waits(step, i);
     }
 }
 
-void tracker_step(json_t *record, struct services_report *report, uint64_t answered_ms, int64_t wall_s)
+void tracker_step(struct tracker_record *record, struct services_report *report, uint64_t answered_ms,
+                  int64_t wall_s)
 {
     /*
      * Never let the time go back. Another process may have recorded a later answer while our probe was
@@ -617,30 +625,22 @@ void tracker_step(json_t *record, struct services_report *report, uint64_t answe
     struct step step = {.report = report,
                         .record = record,
                         .wall_s = wall_s,
-                        .now_ms = MAX((int64_t)answered_ms, get(record, "answered_ms", 0))};
-    json_t *entries = child(record, "services");
+                        .now_ms = MAX((int64_t)answered_ms, record->answered_ms)};
 
     /* If the probe has failed, leave the record alone: the answer says nothing about the services. */
     if (report->problem[0] != '\0' && !report->is_stopped)
         return;
-    step.notes = calloc(report->summary_count + 1, sizeof(*step.notes));
-    if (step.notes == NULL || entries == NULL) {
-        snprintf(report->problem, sizeof(report->problem),
-                 "There is not enough memory to follow the services.");
-        free(step.notes);
-        return;
-    }
-    step.pending_ms = start_of_wait(&step, entries);
-    entries = find_entries(&step, entries);
+    step.notes = q_calloc(report->summary_count, sizeof(*step.notes));
+    step.pending_ms = start_of_wait(&step);
+    find_entries(&step);
     apply_rules(&step);
-    json_object_set_new(record, "services", entries);
-    set(record, "answered_ms", step.now_ms);
+    record->answered_ms = step.now_ms;
     if (!report->is_stopped && !report->is_outdated)
-        set(record, "current_ms", step.now_ms);
+        record->current_ms = step.now_ms;
     free(step.notes);
 }
 
-bool tracker_has_later_answer(const json_t *record, uint64_t answered_ms)
+bool tracker_has_later_answer(const struct tracker_record *record, uint64_t answered_ms)
 {
-    return get(record, "answered_ms", 0) > (int64_t)answered_ms;
+    return record->answered_ms > (int64_t)answered_ms;
 }

@@ -28,19 +28,18 @@
 #ifndef QUORATE_COMMON_PROBE_TRACKER_H
 #define QUORATE_COMMON_PROBE_TRACKER_H
 
-#include <jansson.h>
-
-#include "common/base/services_report.h"
+#include "common/probe/tracker_record.h"
 
 /*
  * Updates `record` from a freshly decoded report, and corrects the report with what earlier answers have
- * shown. For the first call, `record` is an empty object. `answered_ms` is the monotonic time of the answer,
+ * shown. For the first call, `record` is empty. `answered_ms` is the monotonic time of the answer,
  * and `wall_s` the same time in seconds since 1970. Repeating a step with the same answer and times gives the
  * same report.
  */
-void tracker_step(json_t *record, struct services_report *report, uint64_t answered_ms, int64_t wall_s);
+void tracker_step(struct tracker_record *record, struct services_report *report, uint64_t answered_ms,
+                  int64_t wall_s);
 
 /* Returns whether the record has an answer from after this monotonic time. Failed probes do not count. */
-bool tracker_has_later_answer(const json_t *record, uint64_t answered_ms);
+bool tracker_has_later_answer(const struct tracker_record *record, uint64_t answered_ms);
 
 #endif

@@ -513,14 +513,12 @@ static void on_unwatched(char *rest)
 /* Lets the probe repeat its answer once a second, as the time passes. */
 static void on_lasts(char *rest)
 {
-    static json_t *record;
+    static struct tracker_record record;
 
-    if (record == NULL)
-        record = json_object();
     for (int64_t left_s = number(rest); left_s > 0; left_s--) {
         facts.now++;
         decode_answer();
-        tracker_step(record, &facts.services, (uint64_t)facts.now * 1000, facts.now);
+        tracker_step(&record, &facts.services, (uint64_t)facts.now * 1000, facts.now);
         record_services();
     }
 }

@@ -19,17 +19,27 @@
     "'issues': [{'name': 'Pacemaker', 'cause': 'no_manager'}]"
 
 static struct services_report report;
-static json_t *record;
+static struct tracker_record record;
 
 static int start_record(void **state)
 {
     (void)state;
-    json_decref(record);
-    record = json_object();
+    tracker_record_fini(&record);
     return 0;
 }
 
 FIXTURE(start_record, NULL);
+
+/* Passes the record through its encoding, as happens between any two steps. */
+static void save_and_load(void)
+{
+    struct q_buf bytes = {0};
+
+    tracker_record_encode(&record, &bytes);
+    tracker_record_fini(&record);
+    tracker_record_decode(&record, q_buf_bytes(&bytes), bytes.size);
+    q_buf_fini(&bytes);
+}
 
 /*
  * Tracks a probe answer at second `at_s`, and returns its first issue. `members` is JSON with ' for ". The
@@ -44,9 +54,10 @@ static const struct service *answer(int at_s, const char *members)
     for (char *quote; (quote = strchr(json, '\'')) != NULL;)
         *quote = '"';
     services_decode(json, strlen(json), &first);
-    tracker_step(record, &first, (uint64_t)at_s * 1000, at_s);
+    tracker_step(&record, &first, (uint64_t)at_s * 1000, at_s);
+    save_and_load();
     services_decode(json, strlen(json), &report);
-    tracker_step(record, &report, (uint64_t)at_s * 1000, at_s);
+    tracker_step(&record, &report, (uint64_t)at_s * 1000, at_s);
     assert_int_equal(first.issue_count, report.issue_count);
     return &report.issues[0];
 }
@@ -57,6 +68,25 @@ static const char *state_at(int at_s, const char *members)
     answer(at_s, members);
     return service_state_names[service_state(&report, report.summaries,
                                              (struct service_context){.quorate_s = at_s})];
+}
+
+TEST(damaged_or_truncated_record_is_empty)
+{
+    struct q_buf bytes = {0};
+
+    answer(100, RUNS(INSTANCE(n1, 10)) FAILED(n1, 100));
+    tracker_record_encode(&record, &bytes);
+    tracker_record_fini(&record);
+    for (size_t i = 0; i < bytes.size; i++) {
+        tracker_record_decode(&record, q_buf_bytes(&bytes), i);
+        bytes.data[i] ^= 1;
+        tracker_record_decode(&record, q_buf_bytes(&bytes), bytes.size);
+        bytes.data[i] ^= 1;
+        assert_true(record.services.count == 0 && record.answered_ms == 0);
+    }
+    tracker_record_decode(&record, q_buf_bytes(&bytes), bytes.size);
+    assert_int_equal(record.services.count, 1);
+    q_buf_fini(&bytes);
 }
 
 TEST(pending_time_grows_until_the_service_runs)
@@ -162,8 +192,8 @@ TEST(answer_is_overtaken_only_by_a_later_probe_that_has_succeeded)
 {
     answer(100, RUNS(INSTANCE(n1, 10)));
     answer(110, "'problem': 'The probe has failed.'");
-    assert_true(tracker_has_later_answer(record, 99000));
-    assert_false(tracker_has_later_answer(record, 100000));
+    assert_true(tracker_has_later_answer(&record, 99000));
+    assert_false(tracker_has_later_answer(&record, 100000));
 }
 
 TEST(good_recovery_with_an_hourly_monitor_is_no_outage)
