@@ -316,10 +316,12 @@ static long long monitor_failure_time(const struct state *state, const xmlNode *
                   "[last()][@interval > 0 and @exitcode != 190 and @exitcode != 191]",
                   xml_attribute(history->parent, "name"), xml_attribute(history, "id"));
     struct tm fields = {0};
+    long offset_s;
 
-    if (strptime(xml_attribute(failure, "last-rc-change"), "%F %T", &fields) == NULL)
+    if (strptime(xml_attribute(failure, "last-rc-change"), "%F %T %z", &fields) == NULL)
         return 0;
-    return timegm(&fields);
+    offset_s = fields.tm_gmtoff; /* timegm() resets this */
+    return timegm(&fields) - offset_s;
 }
 
 /*

@@ -9,6 +9,8 @@ static void describe_this_host(json_t *answer)
 {
     /* Set our own $PATH, because the $PATH of a cron job does not include Pacemaker's tools. */
     setenv("PATH", "/usr/sbin:/usr/local/sbin:/usr/bin:/usr/local/bin", true);
+    /* Pacemaker evaluates its rules in the host's time zone, so its tools must not use the caller's. */
+    unsetenv("TZ");
     if (!proxmox_describe(answer))
         (void)pacemaker_describe(answer);
     sbd_describe(answer);
@@ -23,8 +25,6 @@ int main(int argc, char **argv)
         fprintf(stderr, "%s takes no arguments. See SERVICES in quorate(8).\n", argv[0]);
         return EXIT_FAILURE;
     }
-    /* Make crm_mon print its times in UTC. It uses local time, and does not name the zone. */
-    setenv("TZ", "UTC0", true);
     answer = json_object();
     /* CIB_file names a saved Pacemaker state. The answer must then not depend on what this host runs. */
     if (getenv("CIB_file") != NULL)

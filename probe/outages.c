@@ -320,11 +320,12 @@ static const xmlNode *failures_on(const struct state *state, const xmlNode *reso
 
 long long history_last_failure(const xmlNode *history)
 {
-    struct tm fields = {0};
+    /* crm_mon prints this in local time, without the zone. */
+    struct tm fields = {.tm_isdst = -1};
 
     if (strptime(xml_attribute(history, "last-failure"), "%a %b %d %T %Y", &fields) == NULL)
         return 0;
-    return timegm(&fields);
+    return mktime(&fields);
 }
 
 /*

@@ -54,7 +54,8 @@ def probe_fixture(tmp_path):
         assert done.returncode == 0, f"{words}: {done.stderr}"
         return done.stdout
 
-    def ask(resources="", ids=(1,), then=(), forecast=None, **more):
+    def ask(resources="", ids=(1,), then=(), forecast=None, zone="UTC0", **more):
+        environment["TZ"] = zone
         cib = pathlib.Path(tmp_path, "cib.xml")
         cib.write_text(pacemaker.cib(ids, resources, **more), encoding="ascii")
         run([*SETTLE.split(), "--quorum=true", *(f"--node-up=n{i}" for i in ids)])
@@ -373,6 +374,19 @@ def test_forecast_names_what_a_shutdown_would_lose(probe, case):
     _check(probe, case, forecast="shutdown")
 
 
+@_cases(east=("JST-9", ["db scheduler n1"]), utc=("UTC0", []), west=("PST8", []))
+def test_forecast_evaluates_rules_in_the_hosts_time_zone(probe, case):
+    """db is banned from n2 for this hour and the next, by the clocks at UTC+9."""
+    rules = "".join(
+        f"""<rsc_location id="l{i}" rsc="db"><rule id="r{i}" score="-INFINITY">
+        <expression id="e{i}" attribute="#uname" operation="eq" value="n2"/>
+        <date_expression id="d{i}" operation="date_spec">
+        <date_spec id="s{i}" hours="{(time.gmtime().tm_hour + i) % 24}"/></date_expression></rule></rsc_location>"""
+        for i in (9, 10)
+    )
+    _check(probe, _case(case[1], PLAIN, constraints=rules), forecast="shutdown", zone=case[0])
+
+
 def test_forecast_reports_a_node_that_has_not_joined_yet(probe):
     joining = '<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="pending" expected="down"/>'
     then = [f"cibadmin --modify -o status -X '{joining}'"]
@@ -418,6 +432,12 @@ def _monitor_returns(code, when=_THEN):
 def test_failed_monitor_has_one_time_whether_or_not_it_was_counted(probe, case):
     failures = probe(MONITORED + dummy("d"), then=case[0])["failures"]
     assert [(one["name"], one["time"]) for one in failures] == [("db", when) for when in case[1]]
+
+
+@_cases(east="JST-9", half_hour_west="NST3:30", summer="AEST-10AEDT,M10.1.0,M4.1.0")
+def test_time_of_a_failure_does_not_depend_on_the_time_zone(probe, case):
+    for then in ([_monitor_returns(7)], _has_failed(1, _THEN)):
+        assert [one["time"] for one in probe(MONITORED, then=then, zone=case)["failures"]] == [_THEN]
 
 
 def test_success_id_changes_only_with_a_new_successful_result(probe):
