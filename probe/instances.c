@@ -162,8 +162,21 @@ static void restore_failures(const struct state *state)
     xmlXPathFreeNodeSet(last);
 }
 
+/* Marks the instances on unclean nodes as crm_mon marks those on offline nodes. */
+static void doubt_unclean_nodes(const struct state *state)
+{
+    for (int i = 0; i < state->places->nodeNr; i++) {
+        xmlNode *place = state->places->nodeTab[i];
+        const xmlNode *node = xml_find(state->nodes, "name", xml_attribute(place, "name"));
+
+        if (xml_has(node, "unclean", "true") || xml_has(state_host_of(state, place), "unclean", "true"))
+            xmlSetProp(place, BAD_CAST "cached", BAD_CAST "false");
+    }
+}
+
 void instances_correct(const struct state *state)
 {
+    doubt_unclean_nodes(state);
     correct_roles(state);
     restore_failures(state);
 }

@@ -107,7 +107,9 @@ json_t *instances_list(const struct state *state);
 json_t *instances_list_failures(const struct state *state);
 
 /*
- * Corrects the instances in crm_mon's output by their latest operations:
+ * Corrects the instances in crm_mon's output:
+ * - A node that has crashed, and has booted with only corosync, is shown as online with its former instances
+ *   until it has been fenced.
  * - A pending operation replaces the record of the last stop. Pacemaker lets it expire with the
  *   failure-timeout. An older monitor result then counts again, and an instance that is only starting
  *   is shown as promoted.

@@ -238,6 +238,14 @@ def test_abandoned_services_and_broken_fencing_are_issues(probe, case):
     _check(probe, case)
 
 
+@_cases(two=(1, 2), four=(1, 2, 3, 4))
+def test_service_on_an_unclean_node_is_down_even_if_corosync_is_back_there(probe, case):
+    booted = '<node_state id="1" in_ccm="true" crmd="offline" join="down" expected="member"/>'
+    answer = probe(PLAIN + FENCE_DEVICE, case, [f"cibadmin --modify -o status -X '{booted}'"], options=FENCING)
+    assert [(one["cause"], one["node"]) for one in answer["issues"] if one["name"] == "db"] == [("unfenced", "n1")]
+    assert (answer["services"][0]["unmonitored"], answer["weight"]) == (True, 0)
+
+
 _PENDING_START = """cibadmin --modify -o status -X
 '<lrm_rsc_op id="db_last_0" call-id="-1" op-status="-1" rc-code="193"/>'"""
 
