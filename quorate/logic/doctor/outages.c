@@ -484,10 +484,45 @@ static void say_stops_often(const struct facts *facts, const struct service *iss
                text_duration(SERVICES_STOPS_CALM_S).text);
 }
 
+/*
+ * Returns whether an instance of a working service has failed, and will not be recovered: Pacemaker has
+ * forgotten the failure (rule 6 in common/probe/tracker.h), or leaves the instance alone.
+ */
+static bool stays_failed(const struct facts *facts, const struct service *instance)
+{
+    const struct services_report *report = &facts->services;
+
+    if (instance->state != INSTANCE_FAILED ||
+        outages_state(facts, &report->summaries[instance->summary]) != SERVICE_RUNNING)
+        return false;
+    for (uint32_t i = 0; i < report->failure_count; i++) {
+        if (report->failures[i].summary == instance->summary && report->failures[i].node == instance->node)
+            return instance->is_unmanaged;
+    }
+    return true;
+}
+
+static void say_stays_failed(const struct facts *facts, const struct service *instance, struct finding *f)
+{
+    const char *name = facts->services.summaries[instance->summary].name;
+
+    snprintf(f->subject.name, sizeof(f->subject.name), "%s", name);
+    SAY(f->what, "%s has failed on %s, and has not been recovered there.", words_name(name).text,
+        node_of(facts, instance));
+    remedy_add(
+        f,
+        "Pacemaker may still show it as running. Fix the cause, and then run `crm_resource --refresh -r %s`.",
+        words_shell(name).text);
+}
+
 bool check_service_failing(const struct facts *facts, struct finding *f)
 {
     const struct service *issue = f->subject.service;
 
+    if (stays_failed(facts, f->subject.service)) {
+        say_stays_failed(facts, f->subject.service, f);
+        return true;
+    }
     if (facts->core.quorate && issue->cause == CAUSE_STOPS_OFTEN) {
         say_stops_often(facts, issue, f);
         return true;

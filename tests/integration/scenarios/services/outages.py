@@ -71,18 +71,25 @@ def test_slow_start_is_an_outage_unless_it_is_accepted(lab):
     wait_says(one, "db went down.", "db runs again on n2", command="log")
 
 
+_SLOW = _with_operation('name="start" interval="0" timeout="10min"').replace('"db"', '"slow"').replace('"op"', '"s"')
+
+
+def _keep_busy(node):
+    """Begins a start of the resource slow, which outlasts db's failure-timeout."""
+    _run(node, "crm_resource -r db --meta -p failure-timeout -v 20")
+    _run(node, "crm_resource -r slow --meta -p target-role -v Stopped")
+    _run(node, "crm_resource --wait")
+    _run(node, "crm_resource -r slow -p op_sleep -v 50")
+    _run(node, "crm_resource -r slow --meta -d target-role")
+    wait_says(node, "is starting slow")
+
+
 @pytest.mark.parametrize("recovers", [True, False], ids=["recovers_by_itself", "stays_dead"])
 def test_failure_expires_during_a_slow_start(lab, recovers):
     """Pacemaker is too busy to recover db, and then forgets the failure. The status follows what db really does."""
-    slow = _with_operation('name="start" interval="0" timeout="10min"').replace('"db"', '"slow"').replace('"op"', '"s"')
-    _, manager, one, two = _start(lab, _with_operation('name="monitor" interval="2s"') + slow)
+    _, manager, one, two = _start(lab, _with_operation('name="monitor" interval="2s"') + _SLOW)
     state = next(admin.root(two, "/run").glob("*-db.state"))
-    _run(one, "crm_resource -r db --meta -p failure-timeout -v 20")
-    _run(one, "crm_resource -r slow --meta -p target-role -v Stopped")
-    _run(one, "crm_resource --wait")
-    _run(one, "crm_resource -r slow -p op_sleep -v 50")
-    _run(one, "crm_resource -r slow --meta -d target-role")
-    wait_says(one, "is starting slow")
+    _keep_busy(one)
     state.unlink()
     wait_says(one, "db has failed on n2")
     if recovers:
@@ -94,6 +101,23 @@ def test_failure_expires_during_a_slow_start(lab, recovers):
         doctor.follow(one, doctor.wait_finding(one, "service_down"), "crm_resource")
     wait_says(one, "db runs again on n2", command="log")
     assert manager.runs_on(2)
+
+
+def test_failure_of_a_replica_expires_during_a_slow_start(lab):
+    """Pacemaker shows the dead replica as running. The status warns, and its remedy recovers the replica."""
+    monitor = '<primitive id="db"><operations><op id="m" name="monitor" interval="2s"/></operations></primitive>'
+    _, manager, one, _ = _start(lab, PROMOTABLE + _SLOW)
+    pacemaker.tool(one, "cibadmin", "--modify", "--xml-text", monitor)
+    state = next(admin.root(one, "/run").glob("*-db.state"))
+    _keep_busy(one)
+    state.unlink()
+    wait_says(one, "has a failure of db")
+    wait_for("the slow start", lambda: manager.is_idle([1, 2]), 2 * WAIT_S)
+    assert not state.exists(), "Pacemaker has recovered the replica, so it has not forgotten the failure"
+    doctor.follow(one, doctor.wait_finding(one, "service_failing", "has not been recovered"), "crm_resource")
+    wait_for("the replica", state.exists, WAIT_S)
+    doctor.wait_gone(one, "service_failing")
+    assert manager.interruptions(2) == 0
 
 
 def test_dead_former_primary_does_not_let_the_new_one_stop(lab):
