@@ -365,18 +365,6 @@ void say_longer_token(const struct facts *facts, uint32_t token_ms, struct findi
     }
 }
 
-/* Returns whether the manager is missing on any node. It has then forgotten the failures on that node. */
-static bool has_lost_a_node(const struct facts *facts)
-{
-    for (uint32_t i = 0; i < facts->core.node_count; i++) {
-        const struct services_node *node = services_node(facts, &facts->core.nodes[i]);
-
-        if (facts_is_missing(&facts->core.nodes[i]) || (node != NULL && node->reason == REASON_STOPPED))
-            return true;
-    }
-    return false;
-}
-
 enum absence absence_of_service(const struct facts *facts, enum check_id check, const char *name)
 {
     const struct services_report *report = &facts->services;
@@ -393,7 +381,8 @@ enum absence absence_of_service(const struct facts *facts, enum check_id check, 
             return ABSENCE_REMOVED;
         if (check == CHECK_REPLICATION && state == SERVICE_RUNNING)
             return replication_absence(facts, i);
-        if (state == SERVICE_RUNNING && check == CHECK_SERVICE_FAILING && has_lost_a_node(facts))
+        /* Failures also expire, are cleaned up, or leave with their node. None of that shows a repair. */
+        if (state == SERVICE_RUNNING && check == CHECK_SERVICE_FAILING)
             return ABSENCE_REMOVED;
         return state == SERVICE_RUNNING ? ABSENCE_FIXED : ABSENCE_UNKNOWN;
     }
