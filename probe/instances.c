@@ -9,6 +9,8 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include <libxml/xpathInternals.h>
+
 #include "common/base/hash.h"
 #include "probe/pacemaker.h"
 
@@ -105,6 +107,32 @@ static json_t *map_monitors(const struct state *state)
     return monitors;
 }
 
+static bool is_stopping_on(const struct state *state, const xmlNode *place)
+{
+    return xml_exists(state->status,
+                      "/*/node_history/node[@name='%s']/*[@id='%s']/*[@call='-1' and @task='stop']",
+                      xml_attribute(place, "name"), xml_attribute(place->parent, "id"));
+}
+
+/*
+ * Removes the old node of each live migration that only cleans up there. crm_mon gives a resource one role
+ * for all its nodes, so the resource would seem to stop on its new node too.
+ */
+static void drop_migration_sources(const struct state *state)
+{
+    for (int i = state->places->nodeNr; i-- > 0;) {
+        xmlNode *place = state->places->nodeTab[i], *resource = place->parent;
+
+        if (!xml_has(resource, "nodes_running_on", "2") || !is_stopping_on(state, place) ||
+            is_stopping_on(state, place->next != NULL ? place->next : place->prev))
+            continue;
+        xmlSetProp(resource, BAD_CAST "nodes_running_on", BAD_CAST "1");
+        xmlXPathNodeSetRemove(state->places, i);
+        xmlUnlinkNode(place);
+        xmlFreeNode(place);
+    }
+}
+
 /* Corrects the role of the resource at `place` by one of that resource's pending operations. */
 static void correct_role(const struct state *state, const xmlNode *place, const xmlNode *operation)
 {
@@ -112,10 +140,7 @@ static void correct_role(const struct state *state, const xmlNode *place, const 
     xmlNode *resource = place->parent;
 
     if (!xml_has(operation->parent->parent, "name", node)) {
-        if (xml_has(resource, "role", "Stopping") &&
-            !xml_exists(state->status,
-                        "/*/node_history/node[@name='%s']/*[@id='%s']/*[@call='-1' and @task='stop']", node,
-                        xml_attribute(resource, "id")))
+        if (xml_has(resource, "role", "Stopping") && !is_stopping_on(state, place))
             role = "Started";
     } else if (xml_has(operation, "task", "start")) {
         role = "Starting";
@@ -177,6 +202,7 @@ static void doubt_unclean_nodes(const struct state *state)
 void instances_correct(const struct state *state)
 {
     doubt_unclean_nodes(state);
+    drop_migration_sources(state);
     correct_roles(state);
     restore_failures(state);
 }

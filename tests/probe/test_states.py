@@ -559,6 +559,38 @@ def test_later_success_overrides_a_failed_action(probe, case):
     assert [one["failed"] for one in probe(MONITORED, then=[_EXPIRE, *case])["services"]] == [False]
 
 
+def _recorded(node, *operations):
+    """Returns the command that replaces db's history on a node. Each operation is (ID, action, call, result).
+
+    This reproduces what a running Pacemaker 2.1.5 has written, where its simulator would write something else."""
+    history = "".join(
+        f"""<lrm_rsc_op id="db_{name}_0" operation_key="db_{action}_0" operation="{action}" call-id="{call}"
+        rc-code="{result}" op-status="{min(call, 0)}" interval="0" last-rc-change="{_THEN + call % 100}"
+        transition-key="1:1:{7 if action == "monitor" else 0}:{"0" * 36}" migrate_source="n1" migrate_target="n2"/>"""
+        for name, action, call, result in operations
+    )
+    resource = f'<lrm_resource id="db" class="ocf" provider="pacemaker" type="Dummy">{history}</lrm_resource>'
+    return f"""cibadmin --replace --xpath "//node_state[@id={node}]//lrm_resource" -X '{resource}'"""
+
+
+_STOPPING = ("last", "stop", -1, 193)
+
+
+@_cases(
+    runs=([], [("n2", None)], []),
+    stops_there_too=([_STOPPING], [("n2", "stop")], ["starting"]),
+)
+def test_migrated_service_that_is_listed_on_both_nodes_goes_by_the_new_one(probe, case):
+    on_target, instances, causes = case
+    then = [
+        _recorded(1, ("migrate_to", "migrate_to", 61, 0), _STOPPING),
+        _recorded(2, ("migrate_from", "migrate_from", 62, 0), *on_target),
+    ]
+    answer = probe(dummy("db", **{"allow-migrate": "true"}), ids=(1, 2), then=then)
+    assert sorted((one["node"], one.get("action")) for one in answer["services"]) == instances
+    assert [one["cause"] for one in answer["issues"]] == causes
+
+
 def test_service_runs_while_its_old_node_cleans_up_after_a_live_migration(probe):
     then = ["crm_resource -r db --move -N n2", SETTLE, _in_flight("stop")]
     answer = probe(dummy("db", **{"allow-migrate": "true"}), ids=(1, 2), then=then)
