@@ -314,6 +314,7 @@ static json_t *list_nodes(const struct state *state)
             q_json_set_text(&object, "unavailable", why.text);
         if (why.reason != NULL)
             q_json_set_text(&object, "reason", why.reason);
+        q_json_set_bool(&object, "offline", !is_online(state, name));
         if (has(json_object_get(state->ha, "node_status"), name, "fence"))
             q_json_set_bool(&object, "being_fenced", true);
         json_array_append_new(nodes, object);

@@ -62,6 +62,8 @@ struct services_node {
     bool fencing_has_failed;
     /* The manager waits for the node's watchdog. This is only for the history. */
     bool is_being_fenced;
+    /* The manager has no contact with the node. This too is only for the history. */
+    bool is_offline;
 };
 
 /* The kinds of issues. "The node" is the issue's node. The functions below depend on this order. */

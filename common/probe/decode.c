@@ -56,6 +56,7 @@ static bool add_node(json_t *json, struct decoder *decoder)
     node->is_unclean = is_unclean;
     node->fencing_has_failed = fencing_has_failed;
     node->is_being_fenced = json_is_true(json_object_get(json, "being_fenced"));
+    node->is_offline = json_is_true(json_object_get(json, "offline"));
     COPY(node->name, name);
     COPY(node->unavailable, unavailable);
     report->node_count++;

@@ -126,7 +126,7 @@ static void log_fencing(struct update *update, const struct services_node *node)
         json_object_set_new(unclean, node->name, json_boolean(json_is_true(logged)));
     } else if (logged != NULL) {
         /* The wait also ends if the node returns by itself, or fencing is disabled. */
-        if (node->unavailable[0] != '\0' && !update->report->without_fencing)
+        if (node->is_offline && !update->report->without_fencing)
             text_append(update->lines, "%" PRId64 " fenced\t%s\n", update->wall_ms, node->name);
         json_object_del(unclean, node->name);
     }

@@ -180,6 +180,11 @@ def test_unavailable_node_weighs_only_the_services_that_stay(probe, case):
     assert answer["maintenance"] == ("maintenance-mode" in then[0])
 
 
+@_cases(standby=(_STANDBY, False), down=(f"{INJECT} --node-down n1", True))
+def test_only_a_node_that_has_left_is_offline(probe, case):
+    assert [one["offline"] for one in probe(PLAIN, (1, 2), [case[0]])["nodes"]] == [case[1], False]
+
+
 @_cases(none=(PLAIN, False), real=(FENCE_DEVICE, True), kdump=(KDUMP, False))
 def test_probe_reports_whether_there_is_a_fence_device(probe, case):
     assert probe(case[0])["fencing"]["device"] == case[1]
