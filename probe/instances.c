@@ -332,6 +332,14 @@ static bool has_failed_start(const xmlNode *history)
     return false;
 }
 
+/* Returns whether Pacemaker keeps the instance running despite its failure, because of on-fail=ignore. */
+static bool is_failure_ignored(const struct state *state, const xmlNode *history)
+{
+    return xml_exists(state->status,
+                      "/*/" SERVICES "[@id='%s' and @failure_ignored='true' and node/@name='%s']",
+                      xml_attribute(history, "id"), xml_attribute(history->parent, "name"));
+}
+
 /* Returns the resource that this history belongs to, or NULL for a fence device. */
 static const xmlNode *find_resource(const struct state *state, const xmlNode *history)
 {
@@ -398,6 +406,8 @@ json_t *instances_list_failures(const struct state *state)
         answer_set(failure, "node", host_name(state, history->parent));
         json_object_set_new(failure, "time", json_integer(time));
         json_object_set_new(failure, "start", json_boolean(has_failed_start(history)));
+        if (is_failure_ignored(state, history))
+            json_object_set_new(failure, "ignored", json_true());
         if (has_hung(state, history))
             json_object_set_new(failure, "timeout_s",
                                 json_integer(operation_timeout_s(state, resource, "monitor")));

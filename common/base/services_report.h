@@ -216,6 +216,8 @@ struct service_failure {
     int64_t time;
     /* A start or promotion has failed, not a running instance. */
     bool is_of_start;
+    /* The manager has been told to ignore the failure, so no recovery follows. */
+    bool is_ignored;
     /* If the failure was a monitor that timed out, this is the monitor's timeout. Otherwise it is 0. */
     uint32_t timeout_s;
     /* The node's bit in service_summary.nodes. */

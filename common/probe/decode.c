@@ -228,6 +228,7 @@ static bool add_failure(json_t *json, struct decoder *decoder)
                                  .node = services_node_index(report, node),
                                  .time = time,
                                  .is_of_start = is_of_start,
+                                 .is_ignored = json_is_true(json_object_get(json, "ignored")),
                                  .timeout_s = (uint32_t)timeout_s,
                                  .node_bit = bit_of(report, node)};
     return true;

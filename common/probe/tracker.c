@@ -165,6 +165,11 @@ static void note_failure(struct step *step, const struct service_failure *failur
     bool is_simultaneous = notes->new_failure != NULL && notes->new_failure->time == failure->time;
     int64_t age_ms = MAX(step->wall_s - failure->time, 0) * 1000;
 
+    /* An ignored failure is only remembered, so that it does not look new once the service has moved. */
+    if (failure->is_ignored) {
+        (void)remember_failure(notes->entry, failure);
+        return;
+    }
     if (notes->latest_failure == NULL || failure->time > notes->latest_failure->time)
         notes->latest_failure = failure;
     if (llabs(step->wall_s - failure->time) < SERVICES_PENDING_S)

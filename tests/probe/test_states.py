@@ -463,6 +463,12 @@ def test_success_id_changes_only_with_a_new_successful_result(probe):
     assert success_id(_monitor_returns(0, _THEN + 20)) != first
 
 
+@_cases(ignore=("ignore", True), restart=("restart", None))
+def test_failure_that_pacemaker_ignores_is_marked(probe, case):
+    answer = probe(MONITORED.replace('"10s"', f'"10s" on-fail="{case[0]}"'), then=[_monitor_returns(7)])
+    assert [one.get("ignored") for one in answer["failures"]] == [case[1]]
+
+
 def test_failure_by_a_hung_monitor_has_its_timeout(probe):
     time_out = """cibadmin --modify -o status -X '<lrm_rsc_op id="db_monitor_10000" op-status="2" rc-code="1"/>'"""
     answer = probe(MONITORED.replace('"10s"', '"10s" timeout="45s"'), then=[time_out, *_has_failed(1)])
