@@ -246,6 +246,8 @@ struct service_summary {
      * 2 in tracker.h).
      */
     bool keeps_failing;
+    /* The service has an issue, but nothing shows that it has stopped (rule 7 in tracker.h). */
+    bool may_still_run;
     /* The interval of the service's monitors when it last had any, or 0. The tracker sets this. */
     uint32_t monitor_s;
     /*

@@ -62,6 +62,8 @@ static void log_service(struct update *update, const struct service_summary *ser
      */
     if (state == SERVICE_RUNNING && service->is_promotable && !service->needs_promotion)
         state = SERVICE_DISABLED;
+    if (service->may_still_run && state != SERVICE_DOWN)
+        state = SERVICE_UNKNOWN;
     if (state == SERVICE_RUNNING)
         running = service->nodes[INSTANCE_RUNNING];
     else if (state == SERVICE_UNPROVEN)

@@ -279,6 +279,8 @@ static void follow_instance(struct step *step, struct service *instance)
     struct tracked_service *entry = step->notes[instance->summary].entry;
 
     keep_failure(&step->notes[instance->summary], instance);
+    if (instance->is_promoted == step->report->summaries[instance->summary].needs_promotion)
+        entry->was_unmanaged = instance->is_unmanaged;
     if (instance->monitor_s > 0)
         entry->monitor_s = step->notes[instance->summary].monitor_s;
     if (!has_issue)
@@ -438,6 +440,21 @@ static bool has_only_inactive_instances(const struct service_summary *service)
            (nodes[INSTANCE_STARTING] | nodes[INSTANCE_STOPPING] | nodes[INSTANCE_FAILED]) != 0;
 }
 
+/* Applies rule 7 of tracker.h. */
+static bool may_still_run(const struct step *step, const struct service_summary *service,
+                          const struct tracked_service *entry)
+{
+    const struct service *issue = service_issue(step->report, service);
+
+    /* Guests are unmanaged without HA, but are always listed. */
+    if (issue == NULL || services_are_guests(step->report))
+        return false;
+    if (has_failed(entry) || service_is_given_up(issue) || service->awaited != SERVICES_NO_INDEX ||
+        step->awaits_fencing)
+        return false;
+    return entry->was_unmanaged || step->report->is_in_maintenance;
+}
+
 static void follow_service(struct step *step, uint32_t index)
 {
     struct service_summary *service = &step->report->summaries[index];
@@ -467,6 +484,7 @@ static void follow_service(struct step *step, uint32_t index)
     } else if (service->is_disabled) {
         end_series_of_failures(notes->entry);
     }
+    service->may_still_run = may_still_run(step, service, notes->entry);
     service->keeps_failing = notes->entry->keeps_failing;
     service->monitor_s = (uint32_t)notes->entry->monitor_s;
 }

@@ -24,6 +24,8 @@
  * 6. An instance that has failed stays failed until it has a new successful result. If the failure-timeout
  *    passes while Pacemaker is busy with a slow action, versions 2.1.5 and 3.0.0 show the dead instance as
  *    started again, and never recover it: the monitor keeps failing, but reports only changes.
+ * 7. An unmanaged service that is no longer listed *may still run*, unless it has failed. Pacemaker has not
+ *    stopped it, but loses sight of it from a restart on its node until it has probed the service again.
  */
 #ifndef QUORATE_COMMON_PROBE_TRACKER_H
 #define QUORATE_COMMON_PROBE_TRACKER_H

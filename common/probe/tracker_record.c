@@ -163,6 +163,7 @@ static void transfer_service(struct archive archive, struct tracked_service *ent
     transfer_text(archive, "last_node", entry->last_node, sizeof(entry->last_node));
     transfer_number(archive, "observed_ms", &entry->observed_ms);
     transfer_number(archive, "monitor_s", &entry->monitor_s);
+    transfer_flag(archive, "was_unmanaged", &entry->was_unmanaged);
 
     TRANSFER_LIST(archive, "failure_times", entry->failure_times, transfer_failure);
     transfer_text(archive, "failed_on", entry->failed_on, sizeof(entry->failed_on));

@@ -70,6 +70,8 @@ struct tracked_service {
     int64_t observed_ms;
     /* The monitors' interval, once an instance has been seen with one. */
     int64_t monitor_s;
+    /* The service was unmanaged when it was last listed (rule 7). */
+    bool was_unmanaged;
 
     /* ---- failures: rules 1, 2 and 6 ---- */
     /* The failures that have been seen, in seconds since 1970. The first was listed least recently. */
