@@ -83,28 +83,44 @@ static void make_key(const xmlNode *resource, const xmlNode *node, char key[KEY_
     snprintf(key, KEY_SIZE, "%s %s", resource_id(resource).text, xml_attribute(node, "name"));
 }
 
+/* Returns whether Pacemaker has only probed and monitored the instance, and so has found it running. */
+static bool was_found(const xmlNode *history)
+{
+    for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
+        if (!xml_has(operation, "task", "probe") && !xml_has(operation, "task", "monitor"))
+            return false;
+    }
+    return history->children != NULL;
+}
+
 /*
- * Returns a new object that maps each monitored pair of resource and node (see make_key()) to an object with
- * the instance's members monitor_s and success_id.
+ * Returns a new object that maps each pair of resource and node (see make_key()) to an object with those
+ * members of the instance that come from its history.
  */
-static json_t *map_monitors(const struct state *state)
+static json_t *map_histories(const struct state *state)
 {
     xmlNodeSet *histories = xml_select(state->status, HISTORIES);
-    json_t *monitors = json_object();
+    json_t *map = json_object();
 
     for (int i = 0; i < histories->nodeNr; i++) {
         const xmlNode *history = histories->nodeTab[i];
         long long interval_s = shortest_monitor_s(history);
+        json_t *members = json_object();
         char key[KEY_SIZE];
 
+        if (interval_s > 0) {
+            q_json_set_integer(&members, "monitor_s", interval_s);
+            q_json_set_integer(&members, "success_id", digest_successes(history));
+        }
+        if (was_found(history))
+            q_json_set_bool(&members, "found", true);
         make_key(history, history->parent, key);
-        if (interval_s > 0)
-            json_object_set_new(monitors, key,
-                                json_pack("{s:I, s:i}", "monitor_s", (json_int_t)interval_s, "success_id",
-                                          digest_successes(history)));
+        if (json_object_size(members) > 0)
+            json_object_set(map, key, members);
+        json_decref(members);
     }
     xmlXPathFreeNodeSet(histories);
-    return monitors;
+    return map;
 }
 
 static bool is_stopping_on(const struct state *state, const xmlNode *place)
@@ -280,7 +296,7 @@ static const char *host_name(const struct state *state, const xmlNode *place)
 
 json_t *instances_list(const struct state *state)
 {
-    json_t *instances = json_array(), *monitors = map_monitors(state);
+    json_t *instances = json_array(), *histories = map_histories(state);
 
     for (int i = 0; i < state->places->nodeNr; i++) {
         const xmlNode *place = state->places->nodeTab[i], *resource = place->parent;
@@ -301,12 +317,12 @@ json_t *instances_list(const struct state *state)
         if (is_unmonitored(state, place))
             json_object_set_new(instance, "unmonitored", json_true());
         make_key(resource, place, key);
-        if (set_has(monitors, key))
-            json_object_update(instance, json_object_get(monitors, key));
+        if (set_has(histories, key))
+            json_object_update(instance, json_object_get(histories, key));
         describe_action(state, resource, instance);
         json_array_append_new(instances, instance);
     }
-    json_decref(monitors);
+    json_decref(histories);
     return instances;
 }
 

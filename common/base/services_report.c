@@ -29,6 +29,7 @@ void services_summarise(struct services_report *report)
         struct service_summary *service = &report->summaries[instance->summary];
         bool has_wanted_role = instance->is_promoted == service->needs_promotion;
 
+        service->was_found |= has_wanted_role && instance->was_found;
         if (has_wanted_role && instance->state == INSTANCE_RUNNING && service->issue != SERVICES_NO_INDEX)
             instance->state = INSTANCE_UNPROVEN;
         if (has_wanted_role || instance->state == INSTANCE_STARTING || instance->state == INSTANCE_PROMOTING)

@@ -191,6 +191,8 @@ struct service {
     uint64_t node_bit;
     /* Nothing would start this instance elsewhere. */
     bool is_unmanaged;
+    /* The manager has found the instance running, and has no record of starting or promoting it. */
+    bool was_found;
     /* The shortest interval of the monitors that check this instance now; 0 if there is none. */
     uint32_t monitor_s;
     /* A number that changes with each new successful result of the instance, or 0 if there is none. */
@@ -239,6 +241,8 @@ struct service_summary {
     /* The service has a promoted role, even if no instance has that role now, or should have it. */
     bool is_promotable;
     bool is_disabled;
+    /* The manager has found an instance running in the wanted role, as it does in a refresh. */
+    bool was_found;
     /* The manager remembers a failure of this service. */
     bool has_failure;
     /*
@@ -325,8 +329,8 @@ struct services_report {
 };
 
 /*
- * Fills in each summary's `nodes` and `needs_promotion` from the instances. If an issue says that a service
- * does not work, its running instances in the wanted role become INSTANCE_UNPROVEN.
+ * Fills in each summary's `nodes`, `needs_promotion` and `was_found` from the instances. If an issue says
+ * that a service does not work, its running instances in the wanted role become INSTANCE_UNPROVEN.
  */
 void services_summarise(struct services_report *report);
 

@@ -117,6 +117,7 @@ static bool add_instance(json_t *json, struct decoder *decoder)
                                  .summary = find_summary(decoder, service != NULL ? service : name),
                                  .is_promoted = is_promoted,
                                  .is_unmanaged = is_unmanaged,
+                                 .was_found = json_is_true(json_object_get(json, "found")),
                                  .node_bit = bit_of(report, node)};
     COPY(instance->name, name);
     report->service_count++;

@@ -84,6 +84,8 @@ static void log_service(struct update *update, const struct service_summary *ser
     else if (state == SERVICE_PENDING && !update->context.is_proxmox &&
              service_has_no_place(report, service) && service->awaited == SERVICES_NO_INDEX)
         log_state(update, "unlisted", service->name, node);
+    else if (state == SERVICE_RUNNING && service->was_found)
+        log_state(update, "found", service->name, node);
     else
         log_state(update, service_state_names[state], service->name, node);
 }

@@ -12,6 +12,7 @@
  *                               SERVICES_LOG_SOME_NODES, or "". ID is corosync's for that node, if known
  *   TIME unplaced SERVICE NODE  the service is down, and service_has_no_place()
  *   TIME unlisted SERVICE NODE  likewise, but it is pending. Pacemaker may merely be probing it again
+ *   TIME found SERVICE NODE ID  the service is running, and the manager has not started it, but found it so
  *   TIME failed SERVICE NODE WHEN INTERVAL   the manager noticed a failure at WHEN, in seconds since 1970.
  *                               INTERVAL is that of the service's monitor, in seconds
  *   TIME fenced NODE            the manager was waiting for the node to be fenced, and now takes it to be off

@@ -584,6 +584,12 @@ def _recorded(node, *operations):
     return f"""cibadmin --replace --xpath "//node_state[@id={node}]//lrm_resource" -X '{resource}'"""
 
 
+@_cases(refreshed=(("last", "monitor", 52, 0), True), restarted_later=(("last", "start", 55, 0), None))
+def test_instance_is_found_only_if_pacemaker_has_not_started_it(probe, case):
+    answer = probe(PLAIN, then=[_recorded(1, ("last_failure", "monitor", 52, 0), case[0])])
+    assert [one.get("found") for one in answer["services"]] == [case[1]]
+
+
 _STOPPING = ("last", "stop", -1, 193)
 
 

@@ -9,8 +9,6 @@
 #include "quorate/logic/words/departures.h"
 #include "quorate/logic/words/words.h"
 
-/* After a cleanup, Pacemaker lists no instance of a running service until it has probed the service again. */
-#define REPROBE_MS 10000
 /* A service that has run on several nodes for longer than this is a clone, and was not migrating. */
 #define MIGRATION_MS 60000
 
@@ -106,11 +104,15 @@ void course_peek(const struct service_course *course, struct course_events *even
 {
     const struct interruption *interruption = &course->interruption;
 
-    if (course->phase == COURSE_INTERRUPTED && interruption->restarted_ms != 0)
+    if (course->phase == COURSE_INTERRUPTED && interruption->restarted_ms != 0) {
         add_end(course, EVENT_SERVICE_RESTARTED, interruption->restarted_ms, &interruption->restart_place,
                 events);
-    else if (course_interruption(course) != NULL)
-        add_beginning(course, events)->is_open = true;
+    } else if (course_interruption(course) != NULL) {
+        struct service_event *event = add_beginning(course, events);
+
+        event->is_open = true;
+        event->may_be_refresh = interruption->is_only_unlisted && !interruption->may_be_intended;
+    }
 }
 
 /* ---- during an interruption ---- */
@@ -142,15 +144,26 @@ static void drop_restart(struct service_course *course, const struct sighting *s
     interruption->restarted_ms = 0;
 }
 
+/* Returns whether the service, which is now seen to run, has only been probed again. */
+static bool was_refreshed(const struct service_course *course, const struct sighting *sighting)
+{
+    const struct interruption *interruption = &course->interruption;
+
+    if (!interruption->is_only_unlisted || !sighting->was_found || interruption->unknown_ms > 0)
+        return false;
+    if (sighting->time_ms - interruption->began_ms > SERVICES_PENDING_S * INT64_C(1000))
+        return false;
+    /* The instances of a clone are found one by one. */
+    return !is_one_node(&course->place) || is_same_place(&course->place, &sighting->place);
+}
+
 static void end_interruption(struct service_course *course, const struct sighting *sighting,
                              struct course_events *events)
 {
     const struct interruption *interruption = &course->interruption;
     int64_t end_ms = interruption->restarted_ms != 0 ? interruption->restarted_ms : sighting->time_ms;
-    bool was_reprobed = interruption->is_only_unlisted && is_same_place(&course->place, &sighting->place) &&
-                        end_ms - interruption->began_ms < REPROBE_MS;
 
-    if (!was_reprobed)
+    if (!was_refreshed(course, sighting))
         add_end(course, EVENT_SERVICE_UP, end_ms, &sighting->place, events);
     settle(course, &sighting->place, end_ms);
 }
@@ -164,7 +177,8 @@ static void follow_interruption(struct service_course *course, const struct sigh
         end_interruption(course, sighting, events);
         return;
     }
-    interruption->is_only_unlisted &= sighting->is_unlisted;
+    /* A service with a time-based rule counts as stopped while it is not listed. */
+    interruption->is_only_unlisted &= sighting->is_unlisted || sighting->state == SERVICE_STOPPED;
     interruption->is_outage |= sighting->state == SERVICE_DOWN;
     interruption->may_be_intended |= sighting->state == SERVICE_STOPPED;
     if (is_started(sighting) && interruption->restarted_ms == 0) {
@@ -180,10 +194,8 @@ static void begin_interruption(struct service_course *course, const struct sight
 {
     struct interruption *interruption = &course->interruption;
 
-    *interruption = (struct interruption){.began_ms = sighting->time_ms,
-                                          .seen_ms = sighting->time_ms,
-                                          .has_run = true,
-                                          .is_only_unlisted = sighting->is_unlisted};
+    *interruption =
+        (struct interruption){.began_ms = sighting->time_ms, .seen_ms = sighting->time_ms, .has_run = true};
     course->phase = COURSE_INTERRUPTED;
     if (follows_gap(sighting)) {
         interruption->began_ms -= sighting->gap_ms;
@@ -198,6 +210,7 @@ static void begin_interruption(struct service_course *course, const struct sight
         interruption->monitor_s = sighting->monitor_s;
     } else {
         interruption->began_ms -= sighting->gap_ms;
+        interruption->is_only_unlisted = !departure.was_reset && sighting->halted_ms == 0;
     }
     interruption->seen_ms = interruption->began_ms;
 }

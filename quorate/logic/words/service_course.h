@@ -7,6 +7,10 @@
  * is an outage if the service has been SERVICE_DOWN meanwhile. A service that changes its node without an
  * interruption, as in a live migration, has moved.
  *
+ * After a refresh or a cleanup, Pacemaker lists no instance until it has probed the service again. The last
+ * member of a group that restarts looks the same. Only the end tells them apart: after a refresh, Pacemaker
+ * has found the service, and not started it.
+ *
  * A time in which the state is unknown neither begins nor ends an interruption. But it counts as a part of
  * the adjacent one, whose length is then only an upper limit.
  *
@@ -51,6 +55,8 @@ struct service_event {
     bool may_be_intended;
     /* The event begins an interruption whose end has not been seen. */
     bool is_open;
+    /* That interruption may yet turn out to be a refresh. */
+    bool may_be_refresh;
 };
 
 /* The events that follow from one sighting. It can end two interruptions, which have two events each. */
@@ -71,8 +77,8 @@ struct sighting {
     int64_t time_ms;
     enum service_state state;
     struct service_place place;
-    /* The line had the verb "unlisted" (common/probe/service_log.h). */
-    bool is_unlisted;
+    /* The line had the verb "unlisted", or "found" (common/probe/service_log.h). */
+    bool is_unlisted, was_found;
     /* For how long the state was unknown before, and for how much of that time no manager ran anywhere. */
     int64_t gap_ms, halted_ms;
     /* The time of a new failure, or 0; and the interval of the service's monitor. */

@@ -287,8 +287,9 @@ static bool read_service(struct service_history *history, int64_t time_ms, const
 {
     char *name = strsep(&fields, "\t"), *node = strsep(&fields, "\t");
     bool is_unplaced = strcmp(verb, "unplaced") == 0, is_unlisted = strcmp(verb, "unlisted") == 0;
+    bool was_found = strcmp(verb, "found") == 0;
     struct service_timeline *timeline;
-    int state = is_unplaced ? SERVICE_DOWN : SERVICE_PENDING;
+    int state;
 
     if (name == NULL || node == NULL || strlen(name) >= SERVICES_NAME_SIZE)
         return false;
@@ -299,9 +300,16 @@ static bool read_service(struct service_history *history, int64_t time_ms, const
         return true;
     if (strcmp(verb, "failed") == 0)
         return read_failure(history, timeline, time_ms, node, fields);
-    if (!is_unplaced && !is_unlisted && !text_parse_choice(verb, service_state_names, &state))
+    if (is_unplaced)
+        state = SERVICE_DOWN;
+    else if (is_unlisted)
+        state = SERVICE_PENDING;
+    else if (was_found)
+        state = SERVICE_RUNNING;
+    else if (!text_parse_choice(verb, service_state_names, &state))
         return false;
     timeline->latest.is_unlisted = is_unlisted;
+    timeline->latest.was_found = was_found;
     timeline->latest.place = (struct service_place){.id = (uint32_t)take_number(&fields, UINT32_MAX)};
     SAY(timeline->latest.place.name, "%s", node);
     apply_change(history, timeline, (struct service_change){time_ms, (enum service_state)state, is_unplaced});

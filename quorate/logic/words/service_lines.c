@@ -63,8 +63,9 @@ static bool are_alike(const struct service_event *one, const struct service_even
 {
     return one->kind == other->kind && strcmp(one->node, other->node) == 0 &&
            strcmp(one->from, other->from) == 0 && one->is_late == other->is_late &&
-           one->is_open == other->is_open && one->may_be_intended == other->may_be_intended &&
-           one->monitor_s == other->monitor_s && (one->unknown_ms > 0) == (other->unknown_ms > 0) &&
+           one->is_open == other->is_open && one->may_be_refresh == other->may_be_refresh &&
+           one->may_be_intended == other->may_be_intended && one->monitor_s == other->monitor_s &&
+           (one->unknown_ms > 0) == (other->unknown_ms > 0) &&
            llabs(one->since_ms - other->since_ms) <= TOGETHER_MS;
 }
 
@@ -207,6 +208,8 @@ static void describe_service(const struct service_line *line, struct event *desc
             SAY(described->cause, "%s kept running on %s. ", subject.pronoun, event->from);
     } else if (event->kind == EVENT_SERVICE_DOWN) {
         SAY(described->text, "%s went down.", names);
+    } else if (event->may_be_refresh) {
+        SAY(described->text, "%s may have stopped running.", names);
     } else if (event->kind == EVENT_SERVICE_STOPPED) {
         SAY(described->text, "%s stopped running%s.", names,
             event->may_be_intended ? ", perhaps on purpose" : "");

@@ -77,6 +77,7 @@ TEST(service_log_loads)
     assert_string_equal(history.events[0].node, "n1");
     assert_int_equal(db->latest.monitor_s, 60);
     assert_int_equal(service_history_find(&history, "ping")->changes[2].state, SERVICE_PENDING);
+    assert_true(service_history_find(&history, "ping")->latest.was_found);
     assert_int_equal(history.events[history.event_count - 2].kind, EVENT_FENCING_FAILED);
     assert_int_equal(history.events[history.event_count - 1].kind, EVENT_NODE_FENCED);
     assert_int_equal(history.alive_ms[0], AT(99));
