@@ -291,7 +291,9 @@ static void log_missing(const struct device *device)
             core_had_device(device->core, node->node_id, &had_device))
             event_log_add_missing(&missing, node->node_id, had_device);
     }
-    event_log_missing(&missing, status.cause);
+    event_log_missing(
+        &missing,
+        fields_of("ring_change_ms=%u %s", device->config.agent.timing.ring_change_ms, status.cause).line);
 }
 
 /* Passes a core event to the agent, and only then to the event log, which must not delay a vote. */

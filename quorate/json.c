@@ -203,6 +203,7 @@ static void append_interruption(const struct facts *facts, const struct service_
     q_json_set(&object, "start", time_or_null(one->start_ms / 1000));
     q_json_set(&object, "end", time_or_null(one->end_ms / 1000));
     q_json_set_integer(&object, "unknown_s", one->unknown_ms / 1000);
+    q_json_set_integer(&object, "unnoticed_s", one->unnoticed_s);
     q_json_append(array, object);
 }
 

@@ -16,7 +16,8 @@
  *   TIME members ID...     the members of a new ring
  *   TIME quorum 0|1
  *   TIME missing FIELDS    why nodes are missing: their IDs under "shut_down" if their device was stopped,
- *                          or else under "lost"; and the device's cause, which may name the sides of a split
+ *                          or else under "lost". The device adds "ring_change_ms" (token + consensus)
+ *                          and its cause, which may name the sides of a split
  *   TIME vote 0|1 [WHY]    WHY is the device's cause (common/base/cause.h)
  *   TIME closed            the arbiter has closed the connection cleanly, as it does when it is stopped
  *   TIME stopped           corosync has ended

@@ -27,6 +27,7 @@ struct departure departures_find(const struct history *history, uint32_t id, con
         if (event->kind == EVENT_NODE_LEFT && found.left_ms == 0) {
             found.left_ms = event->time_ms;
             found.is_planned = event->is_planned;
+            found.unnoticed_s = event->is_planned ? 0 : (event->ring_change_ms + 999) / 1000;
         } else if (event->kind == EVENT_NODE_JOINED && event->time_ms < first_ms) {
             found.left_ms = 0;
         } else if (event->kind == EVENT_NODE_RESET && event->time_ms > first_ms) {

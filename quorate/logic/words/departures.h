@@ -8,6 +8,8 @@
 struct departure {
     /* When the node left, in milliseconds since 1970; or 0 if it did not. */
     int64_t left_ms;
+    /* For how long before that time the node may have been dead. */
+    uint32_t unnoticed_s;
     /* The node left with a clean shutdown. */
     bool is_planned;
     /* The node is this one, and has started after a crash. */

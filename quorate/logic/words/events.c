@@ -239,6 +239,8 @@ static void explain_departure(const struct history *history, struct event *event
 {
     const char *cause = NULL;
 
+    if (fields_number(fields, "ring_change_ms") != 0)
+        event->ring_change_ms = fields_number(fields, "ring_change_ms");
     if (event->cause[0] == '\0' && fields_has_id(fields, "shut_down", event->node_id)) {
         cause = "It was shut down.";
         event->is_planned = true;
@@ -288,12 +290,17 @@ static void add_member_event(struct history *history, int64_t time_ms, uint32_t 
     const struct node_facts *node = facts_node(&history->core, id);
     char number[32];
     const char *name = node != NULL ? node->name : number;
+    struct event *left;
 
     snprintf(number, sizeof(number), "node %" PRIu32, id);
-    if (joined)
+    if (joined) {
         add(history, time_ms, EVENT_NODE_JOINED, name, "%s joined the cluster.", name)->node_id = id;
-    else
-        add(history, time_ms, EVENT_NODE_LEFT, name, "%s left the cluster.", name)->node_id = id;
+        return;
+    }
+    left = add(history, time_ms, EVENT_NODE_LEFT, name, "%s left the cluster.", name);
+    left->node_id = id;
+    /* Assume today's timeouts, unless our device has logged those of that time. */
+    left->ring_change_ms = history->core.ring.token_ms + history->core.ring.consensus_ms;
 }
 
 static void read_members(struct history *history, int64_t time_ms, const char *text)

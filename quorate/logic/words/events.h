@@ -73,6 +73,8 @@ struct event {
     char node[FACTS_TEXT_SIZE];
     /* The ID of a node that has joined, left or booted. */
     uint32_t node_id;
+    /* For a node that has left: how long corosync takes to notice a crash, or 0 if that is unknown. */
+    uint32_t ring_change_ms;
     /* For a boot: the time of the previous boot's last line in the event log. */
     int64_t alive_ms;
     char text[384]; /* what happened, as a sentence */

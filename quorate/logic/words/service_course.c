@@ -97,7 +97,7 @@ static void add_end(const struct service_course *course, enum event_kind kind, i
     event = add(events, kind, time_ms, place, &course->place);
     event->since_ms = interruption->began_ms;
     event->unknown_ms = interruption->unknown_ms;
-    event->monitor_s = interruption->monitor_s;
+    event->unnoticed_s = interruption->unnoticed_s;
 }
 
 void course_peek(const struct service_course *course, struct course_events *events)
@@ -197,6 +197,8 @@ static void begin_interruption(struct service_course *course, const struct sight
     *interruption =
         (struct interruption){.began_ms = sighting->time_ms, .seen_ms = sighting->time_ms, .has_run = true};
     course->phase = COURSE_INTERRUPTED;
+    if (departure.left_ms != 0)
+        interruption->unnoticed_s = departure.unnoticed_s;
     if (follows_gap(sighting)) {
         interruption->began_ms -= sighting->gap_ms;
         interruption->unknown_ms = sighting->gap_ms - sighting->halted_ms;
@@ -207,7 +209,7 @@ static void begin_interruption(struct service_course *course, const struct sight
         interruption->began_ms = departure.left_ms;
     } else if (sighting->failed_ms != 0) {
         interruption->began_ms = MAX(sighting->failed_ms, course->placed_ms);
-        interruption->monitor_s = sighting->monitor_s;
+        interruption->unnoticed_s = sighting->monitor_s;
     } else {
         interruption->began_ms -= sighting->gap_ms;
         interruption->is_only_unlisted = !departure.was_reset && sighting->halted_ms == 0;

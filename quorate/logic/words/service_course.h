@@ -47,8 +47,8 @@ struct service_event {
     int64_t since_ms;
     /* For how much of that interruption the service may have run; or the length of a gap in the log. */
     int64_t unknown_ms;
-    /* If a monitor found the failure that began the interruption, this is the monitor's interval. */
-    uint32_t monitor_s;
+    /* How much earlier the interruption may have begun: a monitor's interval, or the ring's timeouts. */
+    uint32_t unnoticed_s;
     /* The state was unknown just before the event, which may therefore have happened earlier. */
     bool is_late;
     /* The service may have been stopped on purpose. */
@@ -96,7 +96,7 @@ struct service_course {
         /* The earliest time at which the interruption can have begun, and the latest. */
         int64_t began_ms, seen_ms;
         int64_t unknown_ms;
-        uint32_t monitor_s;
+        uint32_t unnoticed_s;
         /* When and where the service was restarted, while it is not yet known to work. Otherwise 0. */
         int64_t restarted_ms;
         struct service_place restart_place;

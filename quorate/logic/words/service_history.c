@@ -112,7 +112,7 @@ static void append_interruption(struct service_record *record, const struct serv
         ARRAY_REMOVE(record->interruptions, record->count, 0);
     if (ARRAY_HAS_ROOM(record->interruptions, record->count, record->capacity))
         record->interruptions[record->count++] =
-            (struct service_interruption){end->since_ms, end->time_ms, end->unknown_ms};
+            (struct service_interruption){end->since_ms, end->time_ms, end->unknown_ms, end->unnoticed_s};
 }
 
 /* Applies timeline->latest to both views, and keeps the events that follow. */
@@ -205,7 +205,8 @@ bool service_history_ongoing(const struct service_history *history, const struct
 
     if (open == NULL)
         return false;
-    *ongoing = (struct service_interruption){open->began_ms, open->restarted_ms, open->unknown_ms};
+    *ongoing = (struct service_interruption){open->began_ms, open->restarted_ms, open->unknown_ms,
+                                             open->unnoticed_s};
     if (ongoing->end_ms == 0)
         ongoing->end_ms = timeline->unknown_since_ms;
     if (ongoing->end_ms == 0 && !service_history_is_current(history, now_s))

@@ -24,6 +24,8 @@ struct service_interruption {
     int64_t start_ms, end_ms;
     /* The service may have worked for this much of the time. */
     int64_t unknown_ms;
+    /* The interruption may have begun this much earlier. */
+    uint32_t unnoticed_s;
 };
 
 /* What has happened to one service, in one view. */

@@ -64,7 +64,7 @@ static bool are_alike(const struct service_event *one, const struct service_even
     return one->kind == other->kind && strcmp(one->node, other->node) == 0 &&
            strcmp(one->from, other->from) == 0 && one->is_late == other->is_late &&
            one->is_open == other->is_open && one->may_be_refresh == other->may_be_refresh &&
-           one->may_be_intended == other->may_be_intended && one->monitor_s == other->monitor_s &&
+           one->may_be_intended == other->may_be_intended && one->unnoticed_s == other->unnoticed_s &&
            (one->unknown_ms > 0) == (other->unknown_ms > 0) &&
            llabs(one->since_ms - other->since_ms) <= TOGETHER_MS;
 }
@@ -185,9 +185,9 @@ static void describe_length(const struct service_event *event, const struct subj
     else if (subject->unknown_ms > 0)
         SAY(described->cause, "For %s of that time, it is unknown whether %s worked. ",
             words_rough_duration(subject->unknown_ms).text, subject->is_plural ? "they" : "it");
-    if (event->monitor_s * INT64_C(1000) > COURSE_BRIEF_MS)
+    if (event->unnoticed_s * INT64_C(1000) > COURSE_BRIEF_MS)
         SAY(described->cause, "Before that time, the failure may have gone unnoticed for up to %s. ",
-            words_rough_duration(event->monitor_s * INT64_C(1000)).text);
+            words_rough_duration(event->unnoticed_s * INT64_C(1000)).text);
 }
 
 static void describe_service(const struct service_line *line, struct event *described)
