@@ -608,25 +608,9 @@ void events_read_saved(struct history *history, const char *text, size_t size, i
 
 /* ---- links and certificates ---- */
 
-/*
- * Returns a sentence saying that the time of a change is unknown, if the previous poll was long ago.
- * Otherwise returns "". Such gaps occur because the status page polls only while somebody has it open.
- */
-static struct words say_when(int64_t previous_ms, int64_t now_ms)
-{
-    struct words sentence = {0};
-    struct local_time time = words_time(previous_ms / 1000);
-
-    if (previous_ms == 0 || now_ms - previous_ms <= LOOK_GAP_MS)
-        return sentence;
-    SAY(sentence.text, " This happened at an unknown time since %s %s.", time.date, time.second);
-    return sentence;
-}
-
 static void compare_links(struct history *history, const struct node_facts *node, int64_t now_ms)
 {
     const struct node_facts *former = facts_node(&history->core, node->id);
-    struct words when = say_when(history->compared_ms, now_ms);
 
     for (int i = 0; former != NULL && i < FACTS_LINKS_MAX; i++) {
         const struct link_facts *link = &node->links[i], *was = &former->links[i];
@@ -636,11 +620,9 @@ static void compare_links(struct history *history, const struct node_facts *node
             continue;
         /* down_count also reveals an outage that began and ended between two polls. */
         if (went_down)
-            add(history, now_ms, EVENT_LINK_DOWN, node->name, "%s is down.%s", words_link(node, i).text,
-                when.text);
+            add(history, now_ms, EVENT_LINK_DOWN, node->name, "%s is down.", words_link(node, i).text);
         if (link->up && (went_down || !was->up))
-            add(history, now_ms, EVENT_LINK_UP, node->name, "%s is up again.%s", words_link(node, i).text,
-                when.text);
+            add(history, now_ms, EVENT_LINK_UP, node->name, "%s is up again.", words_link(node, i).text);
     }
 }
 
@@ -661,7 +643,10 @@ static void look_at_certificate(struct history *history, const struct facts *fac
 void events_compare(struct history *history, const struct facts *facts, int64_t now_ms)
 {
     if (facts->core.state == SOURCE_ANSWERS) {
-        for (uint32_t i = 0; i < facts->core.node_count; i++)
+        /* After a gap, a change could be hours old, and would be listed above all that has happened since. */
+        bool follows_gap = now_ms - history->compared_ms > LOOK_GAP_MS;
+
+        for (uint32_t i = 0; i < facts->core.node_count && !follows_gap; i++)
             compare_links(history, &facts->core.nodes[i], now_ms);
         history->core = facts->core;
         history->compared_ms = now_ms;
@@ -676,6 +661,21 @@ static const enum event_kind kind_of_state[CLUSTER_STATE_COUNT] = {
     [CLUSTER_SPLIT] = EVENT_CLUSTER_SPLIT,          [CLUSTER_SHUT_DOWN] = EVENT_CLUSTER_SHUT_DOWN,
     [CLUSTER_WITHOUT_VOTE] = EVENT_CLUSTER_NO_VOTE, [CLUSTER_VANISHED] = EVENT_CLUSTER_VANISHED,
 };
+
+/*
+ * Returns a sentence saying that the time of a change is unknown, if the previous poll was long ago.
+ * Otherwise returns "". Such gaps occur because the status page polls only while somebody has it open.
+ */
+static struct words say_when(int64_t previous_ms, int64_t now_ms)
+{
+    struct words sentence = {0};
+    struct local_time time = words_time(previous_ms / 1000);
+
+    if (previous_ms == 0 || now_ms - previous_ms <= LOOK_GAP_MS)
+        return sentence;
+    SAY(sentence.text, " This happened at an unknown time since %s %s.", time.date, time.second);
+    return sentence;
+}
 
 void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
                             const struct facts *facts, int64_t now_ms)

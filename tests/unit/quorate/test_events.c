@@ -189,7 +189,7 @@ TEST(link_changes_and_certificate_expiry_produce_events)
     expect_no_more();
 }
 
-TEST(link_change_found_after_a_long_gap_has_an_unknown_time)
+TEST(link_change_found_after_a_long_gap_is_no_event)
 {
     struct link_facts *link = &facts.core.nodes[0].links[1];
 
@@ -197,8 +197,7 @@ TEST(link_change_found_after_a_long_gap_has_an_unknown_time)
     events_compare(&history, &facts, now_ms);
     link->up = false;
     events_compare(&history, &facts, now_ms + 3600000);
-    assert_non_null(strstr(events_get(&history, history.count - 1)->text,
-                           "is down. This happened at an unknown time since "));
+    expect_no_more();
     link->up = true;
     events_compare(&history, &facts, now_ms + 3605000);
     assert_string_equal(events_get(&history, history.count - 1)->text, "Link 1 to n1 is up again.");
