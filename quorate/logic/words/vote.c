@@ -89,8 +89,6 @@ static const char *clause_of_rule(enum cause_rule rule, uint32_t count)
     switch (rule) {
     case RULE_SERVICES:
         return is_one ? "it runs the services" : "they run the services";
-    case RULE_AVAILABLE:
-        return is_one ? "the other side cannot take services" : "more of them can take services";
     case RULE_LOWEST_ID:
         return is_one ? "it has the lowest node ID" : "their side has the lowest node ID";
     case RULE_HIGHEST_ID:
@@ -112,6 +110,11 @@ static const char *clause_of_rule(enum cause_rule rule, uint32_t count)
         return "the nodes disagree about the membership";
     case RULE_NO_HALF:
         return "no partition has half of the nodes";
+    /*
+     * Each side keeps the weight from before its ring formed. So "available" also stands for a side that has
+     * taken the services over since, against a node whose resource manager had not started yet.
+     */
+    case RULE_AVAILABLE:
     case RULE_NO_RIVAL:
     case RULE_PROMISED:
     case RULE_NONE:
@@ -334,7 +337,7 @@ static const char *explain_refusal(enum cause_rule rule)
     case RULE_SERVICES:
         return "The cluster was split, and the other side ran more of the services.";
     case RULE_AVAILABLE:
-        return "The cluster was split, and more nodes on the other side could take services.";
+        return "The cluster was split, and the arbiter voted for the other side.";
     case RULE_RAN_LAST:
         return "The cluster was split, and the other side had run last.";
     case RULE_HELD_BEFORE:
