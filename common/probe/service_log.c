@@ -187,6 +187,8 @@ void service_log_step(struct service_log *log, const struct services_report *rep
             service_log_reset(log);
             log->failures = json_object();
             log->unclean = json_object();
+        } else if (update.repeats_all) {
+            text_append(lines, "%" PRId64 " all\n", wall_ms);
         }
         update.context.quorate_s = (int64_t)(now_ms - log->quorate_since_ms) / 1000;
         update.context.is_proxmox = services_are_guests(report);

@@ -5,6 +5,7 @@
  * Each line starts with the time in milliseconds since 1970 and a blank. Tabs separate the other fields.
  *
  *   TIME begin                  the states are known from now on; since the previous line they were not
+ *   TIME all                    all states are repeated, so that each of the log's files has them
  *   TIME end                    this node has lost quorum or its probe, or the writer was stopped
  *   TIME alive                  nothing has changed; after a crash, this says when the host last ran
  *   TIME idle                   the same, while the states are not known

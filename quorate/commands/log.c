@@ -59,6 +59,9 @@ static void print_gaps(const struct facts *facts)
     else
         fputs("Nothing records quorum on this node now. To record it, run systemctl enable --now quorate.\n",
               stderr);
+    if (services->last_ms != 0)
+        print_since("Interruptions of the services are on record only",
+                    (services->since_ms != 0 ? services->since_ms : services->last_ms) / 1000);
     if (services->event_count > 0)
         fputs("The services are polled, so their times can be several seconds late, and a move may hide a "
               "brief interruption.\n",

@@ -347,6 +347,8 @@ void service_history_read_line(struct service_history *history, const char *line
         begin_gap(history);
         return;
     }
+    if (history->since_ms == 0 && (strcmp(verb, "begin") == 0 || strcmp(verb, "all") == 0))
+        history->since_ms = time_ms;
     if (strcmp(verb, "begin") == 0) {
         begin_gap(history);
         end_gap(history, time_ms);

@@ -60,6 +60,11 @@ struct service_history {
     /* Sorted by time. */
     struct service_event *events;
     size_t event_count, event_capacity;
+    /*
+     * Since when all services are on record, or 0. A log that has rotated begins with changes of single
+     * services, and has the others only from the next "begin" or "all" line on.
+     */
+    int64_t since_ms;
     /* The time of the latest line that knew the states, and whether they are still known. */
     int64_t last_ms;
     bool is_known;

@@ -5,6 +5,8 @@
 
 #include "common/base/array.h"
 #include "common/probe/probe.h"
+#include "common/probe/service_log.h"
+#include "quorate/logic/words/service_history.h"
 #include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/outlook/outlook.h"
@@ -266,4 +268,25 @@ TEST(service_still_running_without_quorum_is_reported_as_running)
         services_without_quorum(&facts, text, sizeof(text));
         assert_contains(text, cases[i].wanted);
     }
+}
+
+TEST(rotated_service_log_is_complete_only_from_its_first_list_of_all_states)
+{
+    static const char answer[] =
+        "{\"nodes\": [{\"name\": \"n1\"}], \"services\": [{\"name\": \"db\", \"node\": \"n1\"}]}";
+    static struct service_history history;
+    struct service_log log = {0};
+    struct q_buf lines = {0};
+
+    services_decode(answer, strlen(answer), &facts.services);
+    for (int64_t now_ms = 1; lines.size < SERVICES_LOG_SIZE; now_ms += 60000)
+        service_log_step(&log, &facts.services, true, (uint64_t)now_ms, now_ms, &lines);
+    q_buf_append_u8(&lines, '\0');
+    /* Skip the first lines, which the rotation has dropped. */
+    for (char *rest = strchr((char *)lines.data + 100, '\n'); rest != NULL;)
+        service_history_read_line(&history, strsep(&rest, "\n"));
+    assert_true(history.since_ms > DAY_S * INT64_C(1000));
+    assert_int_equal(history.since_ms, service_history_find(&history, "db")->changes[0].time_ms);
+    service_log_reset(&log);
+    q_buf_fini(&lines);
 }

@@ -52,6 +52,7 @@ def test_history_of_200_guests_survives_a_power_cut(lab):
     two.boot()
     assert len(_events(two, "service_down")) == 400
     assert len(_events(two, "service_up")) == 200
+    assert "Interruptions of the services are on record only since" in admin.quorate(two, "log").err
     wait_says(two, "n2 lost quorum.", "and 194 more run again on n1", "crashed or lost power", command="log")
 
 
