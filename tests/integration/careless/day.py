@@ -34,12 +34,17 @@ _FENCE_MONITOR = '<operations><op id="fence-monitor" name="monitor" interval="30
 _WEB_NEEDS_DB = '<rsc_colocation id="c" rsc="web" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>'
 
 
-def _resources(monitor_s, meta):
+def _resources(monitor_s, meta, has_all_services):
+    """With all services, web follows disk in the group site, and vm can migrate."""
     primary = f'<op id="db-primary" name="monitor" interval="{monitor_s - 1}s" role="Promoted"/>'
     clone_meta = pacemaker.meta("db-clone", promotable="true", **meta)
+    plain = _PRIMITIVE.format("web", monitor_s, "", pacemaker.meta("web", **meta))
+    if has_all_services:
+        plain = f'<group id="site">{_PRIMITIVE.format("disk", monitor_s, "", "")}{plain}</group>'
+        plain += _PRIMITIVE.format("vm", monitor_s, "", pacemaker.meta("vm", **{"allow-migrate": "true"}))
     return (
         f'<clone id="db-clone">{clone_meta}{_PRIMITIVE.format("db", monitor_s, primary, "")}</clone>'
-        + _PRIMITIVE.format("web", monitor_s, "", pacemaker.meta("web", **meta))
+        + plain
         + pacemaker.FENCE_DEVICE.replace("</primitive>", _FENCE_MONITOR)
     )
 
@@ -54,8 +59,9 @@ def _install_agents():
 class Day:
     """Fencing is a real power cycle. It happens only during `wait`, as do the boots that follow."""
 
-    def __init__(self, lab, programs, web_needs_db, monitor_s, meta):
-        """`meta` has the meta attributes of both services."""
+    def __init__(self, lab, programs, web_needs_db, monitor_s, meta, has_all_services=False):
+        """`meta` has the meta attributes of db and web."""
+        self.services = set(ROLES) if has_all_services else {"db", "web"}
         self.lab, self.web_needs_db = lab, web_needs_db
         self.on, self.managers, self.boot_times = set(), {}, {}
         self.stopped, self.manual = set(), set()
@@ -67,7 +73,7 @@ class Day:
         self.record, self.steps = judge.Record(monitor_s), []
         self.short_lived, self.crash_times = set(), []
         """The services that crash whenever they have worked for LIFE_S, and when they did."""
-        self._resources = _resources(monitor_s, meta)
+        self._resources = _resources(monitor_s, meta, has_all_services)
         self._failure_timeout_s = meta["failure-timeout"] or math.inf
         self._next_question, self._question_count = 0, 0
         self._quorate = frozenset()
@@ -94,7 +100,7 @@ class Day:
         for machine in site.nodes:
             machine.host.path("lib", "faults").mkdir()
             self.start_manager(machine, cib)
-        check(self.wait(pacemaker.WAIT_S, lambda: self.working() == ROLES.keys()), "the services start")
+        check(self.wait(pacemaker.WAIT_S, lambda: self.working() == self.services), "the services start")
 
     # ---- what is seen ----
 
@@ -109,7 +115,9 @@ class Day:
 
     def _have_histories_begun(self):
         paths = [admin.root(node, "/var/lib/quorate/service-events") for node in self.nodes]
-        return all(path.exists() and f" running\t{name}\t" in path.read_text() for path in paths for name in ROLES)
+        return all(
+            path.exists() and f" running\t{name}\t" in path.read_text() for path in paths for name in self.services
+        )
 
     def working(self):
         return {name for name, role in ROLES.items() if any(self.role(node, name) == role for node in self.nodes)}
@@ -119,7 +127,7 @@ class Day:
         return frozenset(services | {"web"} if self.web_needs_db and "db" in services else services)
 
     def enabled(self):
-        return ROLES.keys() - self._with_dependents(self.disabled)
+        return self.services - self._with_dependents(self.disabled)
 
     def down(self):
         return frozenset(self.enabled() - self.working())
@@ -251,6 +259,13 @@ class Day:
                 outages = [one._replace(end=min(one.end, when)) if one.service == service else one for one in outages]
         self.record.histories[machine.name], self.record.entries[machine.name] = outages, entries
 
+    def failed_actions(self):
+        """Yields (time, node, service) of each change of role that has failed."""
+        for node in self.nodes:
+            if (path := node.host.path("lib", "failed")).exists():
+                for when, service in map(str.split, path.read_text().splitlines()):
+                    yield self._time_of(when), node.name, service
+
     def _ask(self):
         """Asks one node for its status and the other for its page. They take turns."""
         self._question_count += 1
@@ -333,6 +348,7 @@ class Day:
             if request.exists():
                 victim = next(node for node in self.nodes if node.name == request.read_text().strip())
                 self.lab.note(f"{machine.name} fences {victim.name}")
+                self.record.fencings.append((self.now(), victim.name))
                 if victim in self.on:
                     self.power_off(victim)
                     self.boot_times[victim] = self.now() + BOOT_S

@@ -14,7 +14,7 @@ _PLACING = ("service_up", "service_restarted", "service_started", "service_moved
 
 
 class Entry(typing.NamedTuple):
-    """An event about a service in a node's history."""
+    """An event in a node's history. If it is about a node, `service` is that node."""
 
     time: float
     name: str
@@ -48,12 +48,15 @@ def _places(sample, service):
     return {node for node, name, role in sample.roles if (name, role) == (service, ROLES[service])}
 
 
-def _visible_places(sample, host, service):
-    """Returns where the host can know the service to work: while it is managed, in reach, and not being stopped."""
-    if service in sample.explained:
-        return set()
+def _undisturbed_places(sample, host, service):
+    """Returns where the service works, is in the host's reach, and is not being stopped."""
     places = {node for node in _places(sample, service) if (node, service) not in sample.stopping}
     return places & {host} if sample.is_split else places
+
+
+def _visible_places(sample, host, service):
+    """Returns where the host can know the service to work. For that, the service must also be managed."""
+    return set() if service in sample.explained else _undisturbed_places(sample, host, service)
 
 
 def _watches(sample, host, service):
@@ -104,10 +107,10 @@ def _invented_interruptions(record, host, service):
         samples = record.between(first, last + 2)
         stops = [when for when, name in record.stops if name == service and first <= when <= last + 2]
         if not stops and all(_places(one, service) for one in samples):
-            if all(_visible_places(one, host, service) for one in samples):
+            if all(_undisturbed_places(one, host, service) for one in samples):
                 yield f"invents an interruption of {service} at {start:.0f} s"
             else:
-                record.excuses["an interruption of a service that is unmanaged, cut off or stopping"] += 1
+                record.excuses["an interruption of a service that is cut off or stopping"] += 1
         # After a failure or an outage, a service is known to work only once it has outlived a monitor.
         has_failed = any(name == service and first <= when <= last for when, name in record.noticed)
         has_failed |= any(one.service == service and one.end == end for one in record.histories[host])
@@ -169,8 +172,26 @@ def _missing_failures(record, host, service):
             yield f"lacks the failure of {service} on {node} at {time:.0f} s"
 
 
+def _invented_failures(record, host, service):
+    failures = record.failures + record.failed_actions
+    for entry in record.entries[host]:
+        if (entry.name, entry.service) != ("service_failed", service):
+            continue
+        if not any(where == [entry.node, service] and abs(when - entry.time) <= _LAG_S for when, *where in failures):
+            yield f"invents a failure of {service} on {entry.node} at {entry.time:.0f} s"
+
+
+def _invented_fencings(record, host):
+    for time, name, node, *_ in record.entries[host]:
+        is_true = any(victim == node and abs(when - time) <= _LAG_S for when, victim in record.fencings)
+        if name == "node_fenced" and not is_true:
+            yield f"the history of {host} invents a fencing of {node} at {time:.0f} s"
+
+
 def wrong_entries(record):
-    rules = (_missing_interruptions, _invented_interruptions, _wrong_places, _missing_failures)
+    for host in record.entries:
+        yield from _invented_fencings(record, host)
+    rules = (_missing_interruptions, _invented_interruptions, _wrong_places, _missing_failures, _invented_failures)
     for host, service, rule in itertools.product(record.entries, ROLES, rules):
         for wrong in rule(record, host, service):
             yield f"the history of {host} {wrong}"

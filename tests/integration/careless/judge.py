@@ -9,7 +9,8 @@ import dataclasses
 import re
 import typing
 
-ROLES = {"db": "promoted", "web": "started"}
+ROLES = {"db": "promoted", "web": "started", "disk": "started", "vm": "started"}
+"""The role in which each service works. Most days have only the first two."""
 PROBE_S = 15
 CALM_S = 120
 _START_S = 2 * PROBE_S
@@ -17,7 +18,7 @@ _START_S = 2 * PROBE_S
 BRIEF_S = 10
 """A service that dies again within this time has not worked."""
 _BAD_NEWS = re.compile(r"No services run|runs nowhere|promoted nowhere|(is|are) down|is (start|promot)ing|keeps fail")
-_SERVICE = r"(?:db|web)(?: \([a-z ]+\))?"
+_SERVICE = rf"(?:{'|'.join(ROLES)})(?: \([a-z ]+\))?"
 
 
 class Sample(typing.NamedTuple):
@@ -99,6 +100,10 @@ class Record:
     """{node: when its history was read}"""
     failures: list = dataclasses.field(default_factory=list)
     """(time, node, service) of the failures in `noticed`."""
+    failed_actions: list = dataclasses.field(default_factory=list)
+    """(time, node, service) of each start, promotion, demotion and stop that has failed."""
+    fencings: list = dataclasses.field(default_factory=list)
+    """(time, victim) of each fencing that has succeeded."""
     stops: list = dataclasses.field(default_factory=list)
     """(time, service) of each stop and demotion. The client misses a restart that takes less than a second."""
     cleanups: list = dataclasses.field(default_factory=list)
@@ -122,9 +127,9 @@ class Record:
 def read_claims(text):
     """Yields (node, service, is_promoted) for each "runs" in the text. Its subject is the last node before it."""
     for node, services in re.findall(
-        rf"\b(n\d)\b(?:(?!\bn\d\b).)*? runs ({_SERVICE}(?: and {_SERVICE})?)", " ".join(text.split())
+        rf"\b(n\d)\b(?:(?!\bn\d\b).)*? runs ({_SERVICE}(?:(?:,| and) {_SERVICE})*)", " ".join(text.split())
     ):
-        for service in services.split(" and "):
+        for service in re.split(", | and ", services):
             if "(failed)" not in service:
                 yield node, service.split()[0], "(promoted)" in service
 

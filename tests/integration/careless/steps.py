@@ -27,7 +27,7 @@ def step(function):
 
 
 def _service(chance):
-    return chance.choice(sorted(ROLES))
+    return chance.choice(sorted(_IDS))
 
 
 def _some_nodes(day, chance):

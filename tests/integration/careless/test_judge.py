@@ -112,6 +112,18 @@ def test_history_must_have_an_interruption_that_is_too_short_for_an_alarm(entrie
     assert _wrong_entries(_day(lambda time: 100 <= time < 190), entries) == wrongs
 
 
+def test_maintenance_does_not_excuse_an_invented_interruption():
+    assert _wrong_entries(_day(lambda _: False, explained=["db"]), [_up(100, 200)]) == ["invents"]
+
+
+def test_history_must_invent_no_failure_and_no_fencing():
+    entries = [history.Entry(102, "service_failed", "db", "n1"), history.Entry(110, "node_fenced", "n2")]
+    day = _day(lambda _: False, failed_actions=[(100, "n2", "db")], fencings=[(105, "n1"), (300, "n2")])
+    assert _wrong_entries(day, entries) == ["invents", "invents"]
+    day.failed_actions, day.fencings = [(100, "n1", "db")], [(105, "n2")]
+    assert not _wrong_entries(day, entries)
+
+
 def test_history_must_have_a_move_without_an_interruption():
     day = _day(lambda _: False)
     day.samples[300:] = [one._replace(roles={("n2", "db", "promoted")}) for one in day.samples[300:]]

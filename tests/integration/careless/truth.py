@@ -5,7 +5,7 @@ import random
 
 from lab.wait import check
 
-from . import history, judge
+from . import administration, history, judge
 from .day import BOOT_S, Day
 from .steps import STEPS, break_agent, crash_slowly
 
@@ -90,6 +90,7 @@ def _patch(day):
 
 
 FIXED_DAYS = {
+    "day-of-administration": administration.run,
     "day-of-patches": _patch,
     "day-of-a-slow-start": _crash_with_slow_start,
     "day-of-a-crash-loop": _crash_loop,
@@ -104,7 +105,8 @@ def _draw_settings(seed):
     if seed in FIXED_DAYS:
         return 10, {"failure-timeout": 60, "migration-threshold": 3}
     chance = random.Random(f"settings of {seed}")
-    meta = {"failure-timeout": chance.choice([0, 0, 30, 60]), "migration-threshold": chance.choice([0, 0, 1, 3])}
+    # As the probe's reference advises, a failure-timeout is longer than the slowest action.
+    meta = {"failure-timeout": chance.choice([0, 0, 90, 60]), "migration-threshold": chance.choice([0, 0, 1, 3])}
     return chance.choice([5, 10, 10, 30, 60]), meta
 
 
@@ -145,7 +147,9 @@ def _take_at_its_word(day, chance):
 def run(lab, programs, seed):
     """Raises `Failure`, or returns what has happened, in a few words."""
     chance, (monitor_s, meta) = random.Random(seed), _draw_settings(seed)
-    day = Day(lab, programs, chance.random() < 0.3, monitor_s, meta)
+    has_all_services = FIXED_DAYS.get(seed) is administration.run
+    web_needs_db = chance.random() < 0.3 and not has_all_services
+    day = Day(lab, programs, web_needs_db, monitor_s, meta, has_all_services)
     if seed in FIXED_DAYS:
         FIXED_DAYS[seed](day)
     else:
@@ -165,7 +169,7 @@ def run(lab, programs, seed):
         day.read_page(node)
         day.read_history(node)
     day.wait(2)  # for the client to see what the last answers describe
-    record.messages = day.messages()
+    record.messages, record.failed_actions = day.messages(), list(day.failed_actions())
     wrongs += [
         *judge.false_good_news(record),
         *judge.false_claims(record),
