@@ -12,6 +12,7 @@
 #include <libxml/xpathInternals.h>
 
 #include "common/base/hash.h"
+#include "common/base/text.h"
 #include "probe/pacemaker.h"
 
 #define DEFAULT_TIMEOUT_S 20 /* Pacemaker's default for any operation */
@@ -188,18 +189,26 @@ static void correct_roles(const struct state *state)
 static void restore_failures(const struct state *state)
 {
     xmlNodeSet *last = xml_select(state->status, HISTORIES "[not(*/@call='-1')]/*[last()]");
+    xmlHashTable *instances = xml_index_new();
 
+    for (int i = 0; i < state->places->nodeNr; i++) {
+        const xmlNode *place = state->places->nodeTab[i];
+
+        xml_index_add(instances, xml_attribute(place->parent, "id"), xml_attribute(place, "name"),
+                      place->parent);
+    }
     for (int i = 0; i < last->nodeNr; i++) {
         const xmlNode *operation = last->nodeTab[i], *history = operation->parent;
         xmlNode *resource;
 
         if (!changes_role(operation) || has_succeeded(operation))
             continue;
-        resource = xml_first(state->status, "/*/" SERVICES "[@id='%s' and node/@name='%s']",
-                             xml_attribute(history, "id"), xml_attribute(history->parent, "name"));
+        resource =
+            xml_index_get(instances, xml_attribute(history, "id"), xml_attribute(history->parent, "name"));
         if (xml_has(resource, "nodes_running_on", "1"))
             xmlSetProp(resource, BAD_CAST "failed", BAD_CAST "true");
     }
+    xmlHashFree(instances, NULL);
     xmlXPathFreeNodeSet(last);
 }
 
@@ -226,9 +235,9 @@ void instances_correct(const struct state *state)
 /* ---- instances ---- */
 
 /* Returns the longest timeout in the operations or name-value pairs that the path selects, or 0. */
-static int longest_timeout_s(xmlDoc *cib, const char *path)
+static int longest_timeout_s(xmlNode *start, const char *path)
 {
-    xmlNodeSet *set = xml_select(cib, path);
+    xmlNodeSet *set = xml_select_from(start, path);
     int timeout_s = 0;
 
     for (int i = 0; i < set->nodeNr; i++) {
@@ -247,21 +256,21 @@ static int longest_timeout_s(xmlDoc *cib, const char *path)
 static int operation_timeout_s(const struct state *state, const xmlNode *resource, const char *action)
 {
     struct name id = resource_id(resource);
-    const char *owners[] = {id.text, xml_attribute(xml_find(state->derived, "id", id.text), "template")};
+    const char *owners[] = {id.text, cib_template(state, resource)};
     int timeout_s = 0;
 
     for (int i = 0; i < 2 && timeout_s <= 0; i++) {
+        xmlNode *owner = xml_index_get(state->index.primitives, owners[i], NULL);
         char path[KEY_SIZE];
 
-        snprintf(
-            path, sizeof(path),
-            RESOURCES
-            "//*[@id='%.255s']/operations/op[@name='%s']/descendant-or-self::*[@timeout or @name='timeout']",
-            owners[i], action);
-        timeout_s = longest_timeout_s(state->cib, path);
+        if (owner == NULL)
+            continue;
+        snprintf(path, sizeof(path),
+                 "operations/op[@name='%s']/descendant-or-self::*[@timeout or @name='timeout']", action);
+        timeout_s = longest_timeout_s(owner, path);
     }
     if (timeout_s <= 0)
-        timeout_s = longest_timeout_s(state->cib,
+        timeout_s = longest_timeout_s(xmlDocGetRootElement(state->cib),
                                       "/cib/configuration/op_defaults/*[not(rule)]/nvpair[@name='timeout']");
     return timeout_s > 0 ? timeout_s : DEFAULT_TIMEOUT_S;
 }
@@ -328,13 +337,39 @@ json_t *instances_list(const struct state *state)
 
 /* ---- failures ---- */
 
-/* Returns whether a monitor of the resource has timed out. */
-static bool has_hung(const struct state *state, const xmlNode *history)
+/* Indexes of crm_mon's failed actions. */
+struct failed_actions {
+    xmlHashTable *latest; /* by resource and node name */
+    xmlHashTable *hung;   /* the monitors that have timed out, by resource */
+};
+
+/* Returns the ID of a failed action's resource, from its key "RESOURCE_TASK_INTERVAL". */
+static struct name resource_of_action(const xmlNode *action)
 {
-    return xml_exists(
-        state->status,
-        "/*/failures/failure[starts-with(@op_key, '%s_monitor_') and starts-with(@status, 'Timed')]",
-        xml_attribute(history, "id"));
+    const char *key = xml_attribute(action, "op_key");
+    size_t suffix = strlen(xml_attribute(action, "task")) + strlen(xml_attribute(action, "interval")) + 2;
+    struct name id = {""};
+
+    if (strlen(key) > suffix)
+        snprintf(id.text, sizeof(id.text), "%.*s", (int)(strlen(key) - suffix), key);
+    return id;
+}
+
+static struct failed_actions index_failed_actions(const struct state *state)
+{
+    xmlNodeSet *all = xml_select(state->status, "/*/failures/failure");
+    struct failed_actions actions = {.latest = xml_index_new(), .hung = xml_index_new()};
+
+    for (int i = all->nodeNr - 1; i >= 0; i--) {
+        xmlNode *action = all->nodeTab[i];
+        struct name id = resource_of_action(action);
+
+        xml_index_add(actions.latest, id.text, xml_attribute(action, "node"), action);
+        if (xml_has(action, "task", "monitor") && text_starts_with(xml_attribute(action, "status"), "Timed"))
+            xml_index_add(actions.hung, id.text, NULL, action);
+    }
+    xmlXPathFreeNodeSet(all);
+    return actions;
 }
 
 static bool has_failed_start(const xmlNode *history)
@@ -359,28 +394,23 @@ static bool is_failure_ignored(const struct state *state, const xmlNode *history
 /* Returns the resource that this history belongs to, or NULL for a fence device. */
 static const xmlNode *find_resource(const struct state *state, const xmlNode *history)
 {
-    for (int i = 0; i < state->resources->nodeNr; i++) {
-        if (cib_same_resource(xml_attribute(state->resources->nodeTab[i], "id"),
-                              xml_attribute(history, "id")))
-            return state->resources->nodeTab[i];
-    }
-    return NULL;
+    return xml_index_get(state->index.resources, resource_id(history).text, NULL);
 }
 
 /*
  * Returns when a recurring monitor has failed, in seconds since 1970. Returns 0 unless that monitor is the
  * latest of the resource's failed actions on the node. crm_mon also lists degraded results among those.
  */
-static long long monitor_failure_time(const struct state *state, const xmlNode *history)
+static long long monitor_failure_time(const struct failed_actions *actions, const xmlNode *history)
 {
     const xmlNode *failure =
-        xml_first(state->status,
-                  "/*/failures/failure[@node='%s' and @op_key=concat('%s_', @task, '_', @interval)]"
-                  "[last()][@interval > 0 and @exitcode != 190 and @exitcode != 191]",
-                  xml_attribute(history->parent, "name"), xml_attribute(history, "id"));
+        xml_index_get(actions->latest, xml_attribute(history, "id"), xml_attribute(history->parent, "name"));
     struct tm fields = {0};
     long offset_s;
 
+    if (xml_has(failure, "interval", "0") || xml_has(failure, "exitcode", "190") ||
+        xml_has(failure, "exitcode", "191"))
+        return 0;
     if (strptime(xml_attribute(failure, "last-rc-change"), "%F %T %z", &fields) == NULL)
         return 0;
     offset_s = fields.tm_gmtoff; /* timegm() resets this */
@@ -395,9 +425,9 @@ static long long monitor_failure_time(const struct state *state, const xmlNode *
  * moment later, because a second time would look like a second failure. Other actions are dated by their
  * beginning, so for those we need the time of the count.
  */
-static long long failure_time(const struct state *state, const xmlNode *history)
+static long long failure_time(const struct failed_actions *actions, const xmlNode *history)
 {
-    long long found = monitor_failure_time(state, history), counted = history_last_failure(history);
+    long long found = monitor_failure_time(actions, history), counted = history_last_failure(history);
 
     if (xml_attribute(history, "fail-count")[0] != '\0' && counted > found + COUNT_DELAY_S)
         return counted;
@@ -407,11 +437,12 @@ static long long failure_time(const struct state *state, const xmlNode *history)
 json_t *instances_list_failures(const struct state *state)
 {
     xmlNodeSet *histories = xml_select(state->status, HISTORIES);
+    struct failed_actions actions = index_failed_actions(state);
     json_t *failures = json_array();
 
     for (int i = 0; i < histories->nodeNr; i++) {
         const xmlNode *history = histories->nodeTab[i];
-        long long time = failure_time(state, history);
+        long long time = failure_time(&actions, history);
         const xmlNode *resource = time != 0 ? find_resource(state, history) : NULL;
         json_t *failure;
 
@@ -424,11 +455,13 @@ json_t *instances_list_failures(const struct state *state)
         json_object_set_new(failure, "start", json_boolean(has_failed_start(history)));
         if (is_failure_ignored(state, history))
             json_object_set_new(failure, "ignored", json_true());
-        if (has_hung(state, history))
+        if (xml_index_get(actions.hung, xml_attribute(history, "id"), NULL) != NULL)
             json_object_set_new(failure, "timeout_s",
                                 json_integer(operation_timeout_s(state, resource, "monitor")));
         json_array_append_new(failures, failure);
     }
+    xmlHashFree(actions.latest, NULL);
+    xmlHashFree(actions.hung, NULL);
     xmlXPathFreeNodeSet(histories);
     return failures;
 }

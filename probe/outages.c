@@ -91,7 +91,7 @@ json_t *roles_list(const xmlNodeSet *resources, const char *except)
 enum role resource_full_role(const struct state *state, const xmlNode *resource)
 {
     if (is_bundled(resource) &&
-        xml_exists(state->cib, PROMOTABLE_BUNDLES "[@id='%s']", resource_service(resource).text))
+        xml_index_get(state->index.promotable_bundles, resource_service(resource).text, NULL) != NULL)
         return ROLE_PROMOTED;
     if (xml_has(resource->parent, "multi_state", "true") ||
         xml_has(resource->parent->parent, "multi_state", "true"))
@@ -308,14 +308,7 @@ bool history_is_over_threshold(const xmlNode *history)
 /* Returns the resource's element of state->failures for that node, or NULL if it has no fail count there. */
 static const xmlNode *failures_on(const struct state *state, const xmlNode *resource, const xmlNode *node)
 {
-    for (int i = 0; i < state->failures->nodeNr; i++) {
-        const xmlNode *history = state->failures->nodeTab[i];
-
-        if (cib_same_resource(xml_attribute(history, "id"), xml_attribute(resource, "id")) &&
-            xml_has(history->parent, "name", xml_attribute(node, "name")))
-            return history;
-    }
-    return NULL;
+    return xml_index_get(state->index.failures, resource_id(resource).text, xml_attribute(node, "name"));
 }
 
 long long history_last_failure(const xmlNode *history)

@@ -136,35 +136,23 @@ static void describe_options(xmlDoc *cib, json_t *answer)
 
 /* ---- resources ---- */
 
-bool cib_same_resource(const char *one, const char *other)
+const char *cib_template(const struct state *state, const xmlNode *resource)
 {
-    size_t length = strcspn(one, ":");
-
-    return length == strcspn(other, ":") && strncmp(one, other, length) == 0;
-}
-
-/* Returns the meta attribute that is set on the element with this ID, or NULL. rsc_defaults has the ID "". */
-static const char *own_meta(const struct state *state, const char *id, const char *name)
-{
-    for (int i = 0; i < state->meta_pairs->nodeNr; i++) {
-        const xmlNode *pair = state->meta_pairs->nodeTab[i];
-
-        if (cib_same_resource(xml_attribute(pair->parent->parent, "id"), id) && xml_has(pair, "name", name))
-            return xml_attribute(pair, "value");
-    }
-    return NULL;
+    return xml_attribute(xml_index_get(state->index.primitives, resource_id(resource).text, NULL),
+                         "template");
 }
 
 const char *cib_meta(const struct state *state, const xmlNode *resource, const char *name)
 {
-    const xmlNode *derived = xml_find(state->derived, "id", resource_id(resource).text);
-    const char *value = own_meta(state, xml_attribute(resource, "id"), name);
+    const xmlNode *pair = xml_index_get(state->index.meta_pairs, resource_id(resource).text, name);
+    const char *template_id = cib_template(state, resource);
 
-    if (value == NULL && derived != NULL)
-        value = own_meta(state, xml_attribute(derived, "template"), name);
-    for (const xmlNode *at = resource->parent; value == NULL && at != NULL; at = at->parent)
-        value = own_meta(state, xml_attribute(at, "id"), name);
-    return value != NULL ? value : "";
+    if (pair == NULL && template_id[0] != '\0')
+        pair = xml_index_get(state->index.meta_pairs, template_id, name);
+    /* The outermost parents have no ID, and so find the pairs of rsc_defaults, which has none either. */
+    for (const xmlNode *at = resource->parent; pair == NULL && at != NULL; at = at->parent)
+        pair = xml_index_get(state->index.meta_pairs, resource_id(at).text, name);
+    return xml_attribute(pair, "value");
 }
 
 bool state_is_unmanaged(const struct state *state, const xmlNode *resource)
@@ -343,13 +331,56 @@ static long long weigh(const struct state *state, const xmlNode *node)
 
 /* ---- querying Pacemaker ---- */
 
+static xmlHashTable *index_by_id(xmlDoc *document, const char *path)
+{
+    xmlNodeSet *set = xml_select(document, path);
+    xmlHashTable *index = xml_index_new();
+
+    for (int i = 0; i < set->nodeNr; i++)
+        xml_index_add(index, resource_id(set->nodeTab[i]).text, NULL, set->nodeTab[i]);
+    xmlXPathFreeNodeSet(set);
+    return index;
+}
+
+static xmlHashTable *index_meta_pairs(xmlDoc *cib)
+{
+    xmlNodeSet *pairs = xml_select(
+        cib, "/cib/configuration/*[self::resources or self::rsc_defaults]//meta_attributes[not(rule)]"
+             "/nvpair[contains('" META_ATTRIBUTES "', @name)]");
+    xmlHashTable *index = xml_index_new();
+
+    for (int i = 0; i < pairs->nodeNr; i++) {
+        xmlNode *pair = pairs->nodeTab[i];
+
+        xml_index_add(index, resource_id(pair->parent->parent).text, xml_attribute(pair, "name"), pair);
+    }
+    xmlXPathFreeNodeSet(pairs);
+    return index;
+}
+
+static xmlHashTable *index_failures(const xmlNodeSet *histories)
+{
+    xmlHashTable *index = xml_index_new();
+
+    for (int i = 0; i < histories->nodeNr; i++) {
+        xmlNode *history = histories->nodeTab[i];
+
+        xml_index_add(index, resource_id(history).text, xml_attribute(history->parent, "name"), history);
+    }
+    return index;
+}
+
 static void state_fini(struct state *state)
 {
-    xmlNodeSet *sets[] = {state->options, state->meta_pairs, state->derived, state->summary,
-                          state->nodes,   state->failures,   state->places,  state->resources};
+    xmlNodeSet *sets[] = {state->options,  state->summary, state->nodes,
+                          state->failures, state->places,  state->resources};
+    xmlHashTable *indexes[] = {state->index.primitives, state->index.promotable_bundles,
+                               state->index.meta_pairs, state->index.resources, state->index.failures};
 
     for (size_t i = 0; i < ARRAY_COUNT(sets); i++)
         xmlXPathFreeNodeSet(sets[i]);
+    for (size_t i = 0; i < ARRAY_COUNT(indexes); i++)
+        xmlHashFree(indexes[i], NULL);
     xmlFreeDoc(state->status);
 }
 
@@ -366,19 +397,20 @@ static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
     if (exit_status != 0)
         return exit_status;
     state_fini(state);
-    *state = (struct state){
-        .cib = cib,
-        .status = status,
-        .options = xml_select(cib, OPTIONS),
-        .meta_pairs = xml_select(
-            cib, "/cib/configuration/*[self::resources or self::rsc_defaults]//meta_attributes[not(rule)]"
-                 "/nvpair[contains('" META_ATTRIBUTES "', @name)]"),
-        .derived = xml_select(cib, RESOURCES "//primitive[@template]"),
-        .summary = xml_select(status, "/*/summary/cluster_options"),
-        .nodes = xml_select(status, "/*/nodes/node"),
-        .failures = xml_select(status, "/*/node_history/node/resource_history[@fail-count]"),
-        .resources = xml_select(status, "/*/" SERVICES),
-        .places = xml_select(status, "/*/" SERVICES "/node")};
+    *state =
+        (struct state){.cib = cib,
+                       .status = status,
+                       .options = xml_select(cib, OPTIONS),
+                       .summary = xml_select(status, "/*/summary/cluster_options"),
+                       .nodes = xml_select(status, "/*/nodes/node"),
+                       .failures = xml_select(status, "/*/node_history/node/resource_history[@fail-count]"),
+                       .resources = xml_select(status, "/*/" SERVICES),
+                       .places = xml_select(status, "/*/" SERVICES "/node")};
+    state->index.primitives = index_by_id(cib, RESOURCES "//*[self::primitive or self::template]");
+    state->index.promotable_bundles = index_by_id(cib, PROMOTABLE_BUNDLES);
+    state->index.meta_pairs = index_meta_pairs(cib);
+    state->index.resources = index_by_id(status, "/*/" SERVICES);
+    state->index.failures = index_failures(state->failures);
     instances_correct(state);
     return 0;
 }

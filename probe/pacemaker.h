@@ -32,10 +32,8 @@
 
 struct state {
     xmlDoc *cib, *status;
-    /*
-     * Elements of the CIB: cluster options, meta attributes, and the primitives that derive from a template.
-     */
-    xmlNodeSet *options, *meta_pairs, *derived;
+    /* The cluster options in the CIB. */
+    xmlNodeSet *options;
     /*
      * Elements of crm_mon's output. `failures` holds the resource histories that have a fail count, and
      * `resources` omits the fence devices.
@@ -43,6 +41,14 @@ struct state {
     xmlNodeSet *summary, *nodes, *failures, *resources;
     /* For each running instance, the <node> element inside its <resource>. The code calls this a "place". */
     xmlNodeSet *places;
+    /* Indexes. Their first key is a resource_id(). */
+    struct {
+        xmlHashTable *primitives;         /* the CIB's primitives and templates */
+        xmlHashTable *promotable_bundles; /* the CIB's PROMOTABLE_BUNDLES */
+        xmlHashTable *meta_pairs;         /* the CIB's META_ATTRIBUTES, by owner and name */
+        xmlHashTable *resources;          /* the first instance in `resources` */
+        xmlHashTable *failures;           /* `failures`, by resource and node name */
+    } index;
 };
 
 /* ---- pacemaker.c ---- */
@@ -59,8 +65,8 @@ const char *cib_option(const xmlNodeSet *options, const char *name);
 /* Returns whether diskless SBD can fence any node. */
 bool cib_has_watchdog_fencing(const xmlNodeSet *options);
 
-/* Returns whether two IDs name the same resource, ignoring an instance number such as in "db:1". */
-bool cib_same_resource(const char *one, const char *other);
+/* Returns the ID of the template from which the resource derives, or "". */
+const char *cib_template(const struct state *state, const xmlNode *resource);
 
 /*
  * Returns the value of a meta attribute, or "" if it is not set. `name` must be listed in META_ATTRIBUTES. A

@@ -34,7 +34,7 @@ static const char *promotion_score(const struct state *state, const xmlNode *pla
 static bool is_bad_drbd_score(const struct state *state, const xmlNode *resource, long long score)
 {
     struct name id = resource_id(resource);
-    const char *owners[] = {xml_attribute(xml_find(state->derived, "id", id.text), "template"), id.text};
+    const char *owners[] = {cib_template(state, resource), id.text};
     int disconnected = DRBD_DISCONNECTED_SCORE, connected = DRBD_CONNECTED_SCORE;
 
     /* The resource's own parameter is read last, because it overrides that of the template. */

@@ -41,10 +41,10 @@ bool xml_has(const xmlNode *element, const char *name, const char *value)
     return strcmp(xml_attribute(element, name), value) == 0;
 }
 
-xmlNodeSet *xml_select(xmlDoc *document, const char *path)
+xmlNodeSet *xml_select_from(xmlNode *element, const char *path)
 {
-    xmlXPathContext *context = xmlXPathNewContext(document);
-    xmlXPathObject *result = xmlXPathEval((const xmlChar *)path, context);
+    xmlXPathContext *context = xmlXPathNewContext(element->doc);
+    xmlXPathObject *result = xmlXPathNodeEval(element, (const xmlChar *)path, context);
     xmlNodeSet *set =
         result != NULL ? xmlXPathNodeSetMerge(xmlXPathNodeSetCreate(NULL), result->nodesetval) : NULL;
 
@@ -53,6 +53,11 @@ xmlNodeSet *xml_select(xmlDoc *document, const char *path)
     xmlXPathFreeObject(result);
     xmlXPathFreeContext(context);
     return set;
+}
+
+xmlNodeSet *xml_select(xmlDoc *document, const char *path)
+{
+    return xml_select_from(xmlDocGetRootElement(document), path);
 }
 
 xmlNode *xml_find(const xmlNodeSet *set, const char *name, const char *value)
@@ -80,4 +85,26 @@ xmlNode *xml_first(xmlDoc *document, const char *format, ...)
     xmlXPathFreeNodeSet(set);
     free(path);
     return found;
+}
+
+xmlHashTable *xml_index_new(void)
+{
+    xmlHashTable *index = xmlHashCreate(0);
+
+    if (index == NULL)
+        exit(EXIT_FAILURE);
+    return index;
+}
+
+void xml_index_add(xmlHashTable *index, const char *key, const char *second_key, xmlNode *element)
+{
+    if (xml_index_get(index, key, second_key) != NULL)
+        return;
+    if (xmlHashAddEntry2(index, (const xmlChar *)key, (const xmlChar *)second_key, element) != 0)
+        exit(EXIT_FAILURE);
+}
+
+xmlNode *xml_index_get(xmlHashTable *index, const char *key, const char *second_key)
+{
+    return xmlHashLookup2(index, (const xmlChar *)key, (const xmlChar *)second_key);
 }

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include <libxml/hash.h>
 #include <libxml/parser.h>
 #include <libxml/xpath.h>
 
@@ -32,6 +33,9 @@ bool xml_is_element(const xmlNode *element, const char *name);
  */
 xmlNodeSet *xml_select(xmlDoc *document, const char *path);
 
+/* Returns the nodes like xml_select(), for a path that starts at `element`. */
+xmlNodeSet *xml_select_from(xmlNode *element, const char *path);
+
 /* Returns the first node that an XPath, given in printf style, selects. Returns NULL if there is none. */
 xmlNode *xml_first(xmlDoc *document, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -40,5 +44,17 @@ xmlNode *xml_first(xmlDoc *document, const char *format, ...) __attribute__((for
 
 /* Returns the first element whose attribute has this value, or NULL. */
 xmlNode *xml_find(const xmlNodeSet *set, const char *name, const char *value);
+
+/*
+ * Returns an empty index, which finds an element by one or two keys. Use it where a search for each resource
+ * would take quadratic time. Exits if memory runs out. Free it with xmlHashFree(index, NULL).
+ */
+xmlHashTable *xml_index_new(void);
+
+/* Adds an element, unless the index already has one with these keys. `second_key` may be NULL. */
+void xml_index_add(xmlHashTable *index, const char *key, const char *second_key, xmlNode *element);
+
+/* Returns the element with these keys, or NULL. */
+xmlNode *xml_index_get(xmlHashTable *index, const char *key, const char *second_key);
 
 #endif
