@@ -4,6 +4,7 @@
  * the cluster is never changed. The copy contains passwords, and therefore exists only in memory.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
@@ -291,7 +292,26 @@ static bool try_node(const struct state *state, xmlDoc *cib, const char *path, c
     return true;
 }
 
-/* Simulates the loss of each online member, after letting pending starts and moves complete. */
+static bool is_online_member(const xmlNode *node)
+{
+    return xml_has(node, "type", "member") && xml_has(node, "online", "true");
+}
+
+/*
+ * Returns whether the forecast has to cover this node. One for a shutdown is never saved, so it may skip the
+ * nodes that the caller has not asked about. It skips none unless it finds the caller's node, because a
+ * forecast without issues means "Yes".
+ */
+static bool is_asked_about(const struct state *state, const xmlNode *node)
+{
+    const char *id = getenv(SERVICES_FORECAST_NODE_VARIABLE);
+
+    if (!forecast_is_for("shutdown") || id == NULL || !is_online_member(xml_find(state->nodes, "id", id)))
+        return true;
+    return xml_has(node, "id", id);
+}
+
+/* Simulates the loss of each member in question, after letting pending starts and moves complete. */
 static bool try_each_node(const struct state *state, const char *path, json_t *issues)
 {
     json_t *before = settle(path, "", TRANSITIONS_MAX);
@@ -307,7 +327,7 @@ static bool try_each_node(const struct state *state, const char *path, json_t *i
     for (int i = 0; has_worked && json_object_size(before) > 0 && i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
 
-        if (xml_has(node, "type", "member") && xml_has(node, "online", "true"))
+        if (is_online_member(node) && is_asked_about(state, node))
             has_worked = try_node(state, cib, path, xml_attribute(node, "name"), before, issues);
     }
     xmlFreeDoc(cib);

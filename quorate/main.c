@@ -81,6 +81,7 @@ static enum q_err run_can_stop(struct call *call, struct q_failure *why)
     struct stop_advice advice;
     struct q_buf out = {0};
 
+    gather_set_stopping_node(call->words[1]);
     if (ask(call, GATHER_SHUTDOWN, &facts, why) != Q_OK)
         return Q_ERR_IO;
     if (can_stop_answer(facts, call->words[1], call->replication_ok, &node, &advice, why) != Q_OK) {

@@ -17,6 +17,8 @@
 #define SERVICES_PAUSE_MS_MIN 2000
 #define SERVICES_DIRECTORY Q_RUNDIR "/quorate"
 #define SERVICES_FORECAST_VARIABLE "QUORATE_FORECAST"
+/* For a shutdown, this variable has the ID of the only node whose loss matters. */
+#define SERVICES_FORECAST_NODE_VARIABLE "QUORATE_FORECAST_NODE_ID"
 #define SERVICES_FORECAST_TIMEOUT_MS 600000
 
 /*

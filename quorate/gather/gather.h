@@ -29,7 +29,7 @@ enum gather_depth {
     GATHER_DAEMONS,
     /* Also checks the certificate stores, a test connection, and the files that a reboot would read. */
     GATHER_HOST,
-    /* Like GATHER_HOST, but the forecast for the services assumes a shutdown instead of a failure. */
+    /* Like GATHER_HOST, but the forecast for the services is about the shutdown of one node. */
     GATHER_SHUTDOWN,
     /* Also finds out why a link or the connection to the arbiter is down, which takes some seconds more. */
     GATHER_THOROUGH
@@ -62,6 +62,9 @@ void gather_keep_all_events(void);
 
 /* Makes gather() read the log of the arbiter on this host into facts->arbiter_history. */
 void gather_follow_arbiter_log(void);
+
+/* Sets the node that GATHER_SHUTDOWN is about, as for can_stop_answer(). `word` is not copied. */
+void gather_set_stopping_node(const char *word);
 
 /* Returns whether to gather facts about a node. With a data directory, quorate looks only at that arbiter. */
 static inline bool gather_wants_node(void)

@@ -16,6 +16,7 @@
 #include "common/os/file.h"
 #include "common/probe/probe.h"
 #include "quorate/gather/gather.h"
+#include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/words/words.h"
 
 /* Proxmox copies a changed corosync.conf to the node within this many seconds. */
@@ -122,6 +123,20 @@ void gather_recent_services(struct facts *facts)
 #define FORECAST_WAIT_MS 120000
 
 static struct services_report forecast; /* not on the stack, because it is large */
+static const char *stopping_node;
+
+void gather_set_stopping_node(const char *word)
+{
+    stopping_node = word;
+}
+
+static void export_node_id(const char *variable, uint32_t id)
+{
+    char text[16] = "";
+
+    SAY(text, "%u", id);
+    setenv(variable, text, true);
+}
 
 /*
  * Renews the forecast in a detached process. That process then runs the probe once more, so that the probe's
@@ -158,10 +173,19 @@ static void wait_for_forecast(struct facts *facts, const char *question, uint64_
         memcpy(facts->services.forecast_problem, forecast.problem, sizeof(forecast.problem));
 }
 
+static void forecast_shutdown(struct facts *facts)
+{
+    const struct node_facts *node = can_stop_find_node(&facts->core, stopping_node);
+
+    if (node == NULL || !node->is_member)
+        return;
+    export_node_id(SERVICES_FORECAST_NODE_VARIABLE, node->id);
+    wait_for_forecast(facts, "shutdown", FORECAST_WAIT_MS);
+}
+
 void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait)
 {
     enum services_forecast age = facts->services.forecast;
-    char id[16] = "";
 
     if (age == FORECAST_NONE || depth < GATHER_HOST)
         return;
@@ -174,11 +198,10 @@ void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait
             SAY(facts->services.forecast_problem, SERVICES_PROBE_LATE " Try a longer --timeout.");
         return;
     }
-    SAY(id, "%u", facts->core.own_id);
     if (facts->core.own_id != 0)
-        setenv("QUORATE_NODE_ID", id, true);
+        export_node_id("QUORATE_NODE_ID", facts->core.own_id);
     if (depth == GATHER_SHUTDOWN)
-        wait_for_forecast(facts, "shutdown", FORECAST_WAIT_MS);
+        forecast_shutdown(facts);
     else if (!facts->core.quorate)
         return;
     else if (depth == GATHER_THOROUGH)

@@ -54,7 +54,7 @@ def probe_fixture(tmp_path):
         assert done.returncode == 0, f"{words}: {done.stderr}"
         return done.stdout
 
-    def ask(resources="", ids=(1,), then=(), forecast=None, zone="UTC0", **more):
+    def ask(resources="", ids=(1,), then=(), forecast=None, about=None, zone="UTC0", **more):
         environment["TZ"] = zone
         cib = pathlib.Path(tmp_path, "cib.xml")
         cib.write_text(pacemaker.cib(ids, resources, **more), encoding="ascii")
@@ -63,7 +63,8 @@ def probe_fixture(tmp_path):
         cib.write_text(re.sub('<node id="(b-0|r1)".*', "", cib.read_text()))
         for command in then:
             run(shlex.split(command.replace("NOW", str(int(time.time())))))
-        return json.loads(run([PROBE], **({"QUORATE_FORECAST": forecast} if forecast else {})))
+        question = {"QUORATE_FORECAST": forecast, "QUORATE_FORECAST_NODE_ID": about}
+        return json.loads(run([PROBE], **{name: value for name, value in question.items() if value}))
 
     return ask
 
@@ -398,6 +399,22 @@ def test_forecast_evaluates_rules_in_the_hosts_time_zone(probe, case):
         for i in (9, 10)
     )
     _check(probe, _case(case[1], PLAIN, constraints=rules), forecast="shutdown", zone=case[0])
+
+
+_BOTH_LOSSES = ["db scheduler n1", "web scheduler n2"]
+
+
+@_cases(
+    own_node=_case(["db scheduler n1"], DB_AND_WEB, about="1"),
+    other_node=_case(["web scheduler n2"], DB_AND_WEB, about="2"),
+    idle_node=_case([], DB_AND_WEB, about="4", ids=(1, 2, 3, 4)),
+    unknown_node=_case(_BOTH_LOSSES, DB_AND_WEB, about="7"),
+    offline_node=_case(_BOTH_LOSSES, DB_AND_WEB, f"{SETTLE} --node-down=n3", about="3", ids=(1, 2, 3)),
+    for_the_status=_case(_BOTH_LOSSES, DB_AND_WEB, about="2", forecast="failure"),
+    for_the_doctor=_case(_BOTH_LOSSES, DB_AND_WEB, about="2", forecast="doctor"),
+)
+def test_only_the_forecast_for_the_shutdown_of_a_known_node_skips_the_others(probe, case):
+    _check(probe, case, forecast="shutdown", constraints=_ban("db", 2, 3, 4) + _ban("web", 1, 3, 4))
 
 
 def test_forecast_reports_a_node_that_has_not_joined_yet(probe):

@@ -311,13 +311,18 @@ static void add_limit(const struct facts *facts, struct stop_advice *advice)
     SAY(advice->text, " This covers only %s, not storage or anything else on the node.", covered);
 }
 
+const struct node_facts *can_stop_find_node(const struct core_facts *core, const char *word)
+{
+    return word != NULL ? facts_find_node(core, word) : facts_node(core, core->own_id);
+}
+
 enum q_err can_stop_answer(const struct facts *facts, const char *word, bool replication_ok,
                            const struct node_facts **node, struct stop_advice *advice, struct q_failure *why)
 {
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
     bool means_arbiter = word != NULL && strcmp(word, "arbiter") == 0;
 
-    *node = word != NULL ? facts_find_node(&facts->core, word) : own;
+    *node = can_stop_find_node(&facts->core, word);
     if (*node == NULL && word != NULL && facts->core.state == SOURCE_ANSWERS &&
         !(means_arbiter && facts_device_is_configured(facts)))
         return q_fail(why, Q_ERR_NOT_FOUND, "This cluster has no node \"%s\". Run quorate to list its nodes.",

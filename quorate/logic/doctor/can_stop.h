@@ -15,6 +15,9 @@
  */
 void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice);
 
+/* Returns the node that the `word` of can_stop_answer() means, or NULL if it means none. */
+const struct node_facts *can_stop_find_node(const struct core_facts *core, const char *word);
+
 /*
  * Answers quorate can-stop. `word` is a node, "arbiter", or NULL for this host. *node becomes the node that
  * is meant, or NULL. Fails with Q_ERR_NOT_FOUND if the cluster has no such node.
