@@ -302,6 +302,7 @@ static json_t *services(const struct facts *facts)
     q_json_set(&object, "problem", text(facts->services.problem));
     q_json_set(&object, "rule", text(rule));
     q_json_set(&object, "replication", text(replication_describe_unchecked(facts).text));
+    q_json_set(&object, "forecast", text(services_describe_forecast(facts).text));
     q_json_set(&object, "nodes", array);
     q_json_set(&object, "list", service_rows(facts));
     return object;

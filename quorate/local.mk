@@ -107,6 +107,7 @@ quorate_anywhere = \
 	quorate/gather/boot.c \
 	quorate/gather/device.c \
 	quorate/gather/files.c \
+	quorate/gather/forecast.c \
 	quorate/gather/gather.c \
 	quorate/gather/history.c \
 	quorate/gather/network.c \

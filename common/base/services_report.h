@@ -120,9 +120,18 @@ enum service_cause {
 enum services_forecast {
     FORECAST_NONE, /* the probe makes no forecasts */
     FORECAST_CURRENT,
-    FORECAST_RECENT, /* the forecast is about a minute old at most, but something may have changed */
-    FORECAST_DUE     /* the forecast is missing, or needs to be renewed */
+    FORECAST_RECENT, /* something may have changed, but it is too early for the next forecast */
+    FORECAST_DUE,    /* the forecast needs to be renewed */
+    FORECAST_MISSING /* none has finished since the boot, or since the available nodes changed */
 };
+
+/* A forecast that takes this long is slow: the status does not wait for it, but uses the previous one. */
+#define FORECAST_SLOW_S 10
+
+static inline bool services_forecast_is_needed(enum services_forecast age)
+{
+    return age == FORECAST_DUE || age == FORECAST_MISSING;
+}
 
 /* What a service does on one node. */
 enum instance_state {
@@ -300,6 +309,8 @@ struct services_report {
     bool has_weight;
     uint64_t weight; /* 0 .. WIRE_WEIGHT_MAX */
     enum services_forecast forecast;
+    /* When the last finished forecast began, in seconds since 1970, and how long it took; 0 if unknown. */
+    int64_t forecast_time, forecast_s;
     /* A sentence that says why it is not known whether services can fail over. */
     char forecast_problem[SERVICES_TEXT_SIZE];
     enum services_policy without_quorum;

@@ -319,14 +319,18 @@ static bool read_fencing(json_t *root, struct services_report *report)
 
 static bool read_forecast(json_t *root, struct services_report *report)
 {
-    static const char *const ages[] = {"", "current", "recent", "due", NULL};
+    static const char *const ages[] = {"", "current", "recent", "due", "missing", NULL};
     const char *age = "", *problem = "";
+    json_int_t time = 0, took_s = 0;
     int index;
 
-    if (json_unpack(root, "{s?s, s?s}", "forecast", &age, "forecast_problem", &problem) != 0 ||
-        !text_parse_choice(age, ages, &index))
+    if (json_unpack(root, "{s?s, s?s, s?I, s?I}", "forecast", &age, "forecast_problem", &problem,
+                    "forecast_time", &time, "forecast_s", &took_s) != 0 ||
+        time < 0 || took_s < 0 || !text_parse_choice(age, ages, &index))
         return false;
     report->forecast = (enum services_forecast)index;
+    report->forecast_time = time;
+    report->forecast_s = took_s;
     COPY(report->forecast_problem, problem);
     return true;
 }

@@ -99,7 +99,8 @@ slow_gatherer gather_stores, gather_boot, gather_route;
 
 /*
  * Renews the probe's forecast of which services could fail over. It does nothing below GATHER_HOST. At that
- * depth it waits for the result only if `may_wait` is set; at greater depths it waits even without that.
+ * depth it waits for the result only if `may_wait` is set and the forecast is not slow; at greater depths it
+ * always waits. Except for a shutdown, a forecast that outlasts the wait finishes in the background.
  */
 void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait);
 

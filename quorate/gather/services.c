@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Runs the services probe, and looks at the configuration that Proxmox VE shares. */
-#include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/param.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/conf_reader.h"
@@ -16,7 +12,6 @@
 #include "common/os/file.h"
 #include "common/probe/probe.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/words/words.h"
 
 /* Proxmox copies a changed corosync.conf to the node within this many seconds. */
@@ -115,99 +110,4 @@ void gather_services(struct facts *facts)
 void gather_recent_services(struct facts *facts)
 {
     ask(facts, true);
-}
-
-/* ---- the forecast ---- */
-
-#define STATUS_WAIT_MS 10000
-#define FORECAST_WAIT_MS 120000
-
-static struct services_report forecast; /* not on the stack, because it is large */
-static const char *stopping_node;
-
-void gather_set_stopping_node(const char *word)
-{
-    stopping_node = word;
-}
-
-static void export_node_id(const char *variable, uint32_t id)
-{
-    char text[16] = "";
-
-    SAY(text, "%u", id);
-    setenv(variable, text, true);
-}
-
-/*
- * Renews the forecast in a detached process. That process then runs the probe once more, so that the probe's
- * saved answer includes the new forecast.
- */
-static void forecast_in_background(void)
-{
-    int lock = open(SERVICES_DIRECTORY "/forecast.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    pid_t child;
-
-    if (lock < 0)
-        return;
-    child = flock(lock, LOCK_EX | LOCK_NB) == 0 ? fork() : -1;
-    if (child == 0 && fork() == 0) {
-        for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-            dup2(lock, fd);
-        closefrom(STDERR_FILENO + 1);
-        services_probe_forecast("failure", SERVICES_FORECAST_TIMEOUT_MS, &forecast);
-        (void)services_probe_run(SERVICES_PROBE_TIMEOUT_MS, -1, &forecast);
-    }
-    if (child == 0)
-        _exit(0);
-    if (child > 0)
-        waitpid(child, NULL, 0);
-    close(lock);
-}
-
-static void wait_for_forecast(struct facts *facts, const char *question, uint64_t wait_ms)
-{
-    services_probe_forecast(question, MAX(wait_ms, facts->timeout_ms), &forecast);
-    if (forecast.problem[0] == '\0')
-        facts->services = forecast;
-    else
-        memcpy(facts->services.forecast_problem, forecast.problem, sizeof(forecast.problem));
-}
-
-static void forecast_shutdown(struct facts *facts)
-{
-    const struct node_facts *node = can_stop_find_node(&facts->core, stopping_node);
-
-    if (node == NULL || !node->is_member)
-        return;
-    export_node_id(SERVICES_FORECAST_NODE_VARIABLE, node->id);
-    wait_for_forecast(facts, "shutdown", FORECAST_WAIT_MS);
-}
-
-void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait)
-{
-    enum services_forecast age = facts->services.forecast;
-
-    if (age == FORECAST_NONE || depth < GATHER_HOST)
-        return;
-    /*
-     * A cached answer means that the probe has just timed out. Do not run it again: it may hang in a way that
-     * even SIGKILL does not end.
-     */
-    if (may_wait && facts->services.is_cached) {
-        if (age == FORECAST_DUE)
-            SAY(facts->services.forecast_problem, SERVICES_PROBE_LATE " Try a longer --timeout.");
-        return;
-    }
-    if (facts->core.own_id != 0)
-        export_node_id("QUORATE_NODE_ID", facts->core.own_id);
-    if (depth == GATHER_SHUTDOWN)
-        forecast_shutdown(facts);
-    else if (!facts->core.quorate)
-        return;
-    else if (depth == GATHER_THOROUGH)
-        wait_for_forecast(facts, "doctor", FORECAST_WAIT_MS);
-    else if (may_wait && age != FORECAST_CURRENT)
-        wait_for_forecast(facts, "failure", STATUS_WAIT_MS);
-    else if (age == FORECAST_DUE)
-        forecast_in_background();
 }

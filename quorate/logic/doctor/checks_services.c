@@ -85,6 +85,18 @@ bool check_takeover_unknown(const struct facts *facts, struct finding *f)
     return true;
 }
 
+bool check_takeover_pending(const struct facts *facts, struct finding *f)
+{
+    if (!facts->core.quorate || facts->services.forecast != FORECAST_MISSING ||
+        facts->services.forecast_problem[0] != '\0')
+        return false;
+    SAY(f->what,
+        "It is unknown whether the services can fail over, because the simulation has not finished yet.");
+    remedy_add(f, "Ask again in a moment.");
+    f->is_quiet = true;
+    return true;
+}
+
 bool check_may_be_stale(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;

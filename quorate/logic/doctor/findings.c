@@ -193,6 +193,8 @@ static const struct check {
     {CHECK_SILENCED_UNKNOWN, "silenced_unknown", check_silenced_unknown, .severity = SEVERITY_WARNING},
     {CHECK_RESET, "reset", check_reset, .severity = SEVERITY_ADVICE},
     {CHECK_UNPROVEN, "unproven", check_unproven, SEVERITY_WARNING, .needs = NEEDS_ALL_NODES},
+    {CHECK_TAKEOVER_PENDING, "takeover_pending", check_takeover_pending, SEVERITY_WARNING,
+     .needs = NEEDS_PROBE | NEEDS_QUORUM},
     {CHECK_QUORUM_LOSSES, "quorum_losses", check_quorum_losses, .severity = SEVERITY_ADVICE},
     {CHECK_VOTE_LOSSES, "vote_losses", check_vote_losses, .severity = SEVERITY_ADVICE},
     {CHECK_ROLLOVER, "rollover", check_rollover, .severity = SEVERITY_ADVICE},

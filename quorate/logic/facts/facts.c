@@ -412,7 +412,7 @@ static unsigned lacking_on_node(const struct facts *facts)
         lacking |= NEEDS_ALL_NODES;
     if (facts->services.problem[0] != '\0')
         lacking |= NEEDS_PROBE;
-    if (facts->services.forecast == FORECAST_DUE || facts->services.forecast_problem[0] != '\0')
+    if (services_forecast_is_needed(facts->services.forecast) || facts->services.forecast_problem[0] != '\0')
         lacking |= NEEDS_FORECAST;
     if (!facts_device_is_configured(facts))
         return lacking;

@@ -147,6 +147,9 @@ static void find_for_node(const struct facts *facts, const struct findings *find
         say_outage(findings, down, headline);
     } else if (is_crash(facts, findings)) {
         say_crash(facts, findings, headline);
+    } else if (findings->problems == 1 && is_first(findings, CHECK_TAKEOVER_PENDING)) {
+        headline->state = HEADLINE_UNKNOWN;
+        SAY(headline->text, "%s%s has quorum", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster);
     } else {
         headline->state = findings->problems > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
         SAY(headline->text, "%s%s ", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster);

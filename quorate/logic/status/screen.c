@@ -160,7 +160,7 @@ static void put_votes(const struct facts *facts, const struct headline *headline
 static void put_outlook(const struct facts *facts, struct q_buf *out)
 {
     char text[OUTLOOK_TEXT_SIZE], rule[FACTS_WHY_SIZE] = "";
-    struct words unchecked = replication_describe_unchecked(facts);
+    struct words unchecked = replication_describe_unchecked(facts), age = services_describe_forecast(facts);
 
     outlook_summary(facts, "\n", text, sizeof(text));
     services_rule(facts, rule, sizeof(rule));
@@ -170,6 +170,8 @@ static void put_outlook(const struct facts *facts, struct q_buf *out)
         SAY(text, "\n%s", rule);
     if (facts->core.quorate && unchecked.text[0] != '\0')
         SAY(text, "\n%s", unchecked.text);
+    if (age.text[0] != '\0')
+        SAY(text, "\n%s", age.text);
     put_paragraph(text, out);
 }
 

@@ -317,3 +317,16 @@ void services_rule(const struct facts *facts, char *text, size_t size)
     else
         words_add(text, size, "In a tie, the arbiter votes for the side that runs the services.");
 }
+
+struct words services_describe_forecast(const struct facts *facts)
+{
+    const struct services_report *report = &facts->services;
+    struct words line = {0};
+
+    if (!facts->core.quorate || report->forecast == FORECAST_CURRENT || report->forecast_s < FORECAST_SLOW_S)
+        return line;
+    if (report->forecast_time > 0 && report->forecast_time <= facts->now)
+        SAY(line.text, "The services' failover was last simulated %s ago.",
+            text_duration((uint64_t)(facts->now - report->forecast_time)).text);
+    return line;
+}

@@ -68,4 +68,7 @@ struct wire_weight services_weight(const struct facts *facts, uint32_t node_id);
 /* Appends whether the services decide a tie, or why not. Appends nothing without services or an arbiter. */
 void services_rule(const struct facts *facts, char *text, size_t size);
 
+/* Returns a sentence on the age of a slow forecast that may be out of date, and otherwise "". */
+struct words services_describe_forecast(const struct facts *facts);
+
 #endif

@@ -80,6 +80,8 @@ TEST(invalid_probe_output_is_discarded_and_reported)
         "{'weight': 1, 'services': [{'name': 'a', 'node': 'n9'}]}",
         "{'weight': 1, 'issues': [{'name': 'a', 'cause': 'fate'}]}",
         "{'weight': 1, 'forecast': 'rain'}",
+        "{'weight': 1, 'forecast_time': -1}",
+        "{'weight': 1, 'forecast_s': -1}",
         "{'weight': 1, 'without_quorum': 'dance'}",
         "{'weight': 1, 'watchdog': {'kind': 'sbd', 'timeout_s': -1}}",
     };

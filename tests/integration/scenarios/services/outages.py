@@ -167,16 +167,6 @@ def test_outage_without_manager__is_reported_when_no_node_runs_one(lab):
     wait_for("the outage", lambda: "Pacemaker is down." in doctor.quorate(one, "status").out, 3 * WAIT_S)
 
 
-def test_forecast_hangs__probe_reports_the_problem(lab):
-    """A forecast that does not finish in the background is reported."""
-    _, _, one, _ = _start(lab)
-    admin.root(one, "/run/hanging").write_text("#!/bin/sh\nexec sleep infinity\n")
-    admin.root(one, "/run/hanging").chmod(0o755)
-    one.host.run(["/usr/bin/mount", "--bind", "/run/hanging", "/usr/sbin/crm_simulate"], ok=True)
-    one.host.start([program("quorate/quorate", "ours"), "watch"], log="watch")
-    wait_for("the problem", lambda: "does not finish" in one.host.run([_PROBE], ok=True).out, 4 * WAIT_S)
-
-
 def test_outage_after_failed_stop__blocked_service_is_reported_as_down(lab):
     """Without fencing, Pacemaker blocks db. In maintenance mode, that is no outage."""
     _, _, one, _ = _start(lab, _with_operation('name="stop" interval="0" timeout="1s"'))
