@@ -22,12 +22,13 @@ def blocks(page: str) -> dict[tuple[str, str], str]:
 
 
 def reboot_script(service: str) -> str:
-    """The guide's command for a reboot, with its check for this service. It prints REBOOTS instead of rebooting."""
+    """The guide's command for a reboot, with its check for this service. It prints REBOOTS instead of rebooting.
+
+    Run it only in a sandbox, because it installs the check. As with some systems' sudo, that is not in PATH."""
     guide = blocks(REPLICATED_DATA)
-    return f"""export PATH=/run/guide:/usr/sbin:/usr/bin
-mkdir -p /run/guide
-printf %s {shlex.quote(guide["sh", service])} >/run/guide/check-replication
-chmod +x /run/guide/check-replication
+    return f"""export PATH=/usr/sbin:/usr/bin
+printf %s {shlex.quote(guide["sh", service])} >/usr/local/sbin/check-replication
+chmod +x /usr/local/sbin/check-replication
 sudo() {{ "$@"; }}
 quorate() {{ {shlex.join(admin.command())} "$@"; }}
 reboot() {{ echo {REBOOTS}; }}
