@@ -260,6 +260,19 @@ def synchronous_standby(database):
     reboot(database, 1)
 
 
+def paused_replay(database):
+    """The standby still receives every write, but would exit if it were promoted. So the guide has to refuse."""
+    database.raise_max_connections(2)
+    check(database.wait(START_S, lambda: database.has_paused_replay(1)), "the standby stops replaying")
+    database.wait(35)  # the restart has cost the standby its score, until the agent's next monitor
+    if not is_ours(database):
+        database.shut_down(2)
+        return
+    check_refuses(database, 2, "has not confirmed")
+    database.raise_max_connections(1)
+    reboot(database, 2)
+
+
 @dataclasses.dataclass(frozen=True)
 class Row:
     """`service` is what ours promise: it "continues", "returns", or "stops". They may lose no row, except that
@@ -352,6 +365,9 @@ ROWS = {
     "patch": Row("Both nodes are rebooted in turn", patch_day, 2, "returns"),
     "replication": Row("Only replication fails, and the primary is to be rebooted", broken_replication, 2, "returns"),
     "synchronous": Row("The synchronous standby is to be rebooted", synchronous_standby, 2, "continues"),
+    "replay": Row(
+        "`max_connections` is raised only on the primary, which is to be rebooted", paused_replay, 2, "returns"
+    ),
     "redis_patch": Row("Redis: both nodes are rebooted in turn", patch_day, 2, "returns", kind=Redis),
     "redis_replication": Row(
         "Redis: only replication fails, and the primary is to be rebooted", broken_replication, 2, "returns", kind=Redis

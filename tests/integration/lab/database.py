@@ -192,10 +192,12 @@ class Database(abc.ABC):
 
     def damage(self) -> tuple[int, float | None]:
         """How many acknowledged rows the primary lacks, and the seconds without service; None if it has not
-        returned."""
+        returned. Without a primary, all rows count as lacking."""
         has_returned = self.wait(45, self.serves)
         acknowledged = self._acknowledged()
         tables = [rows for i in self.managers if (rows := self._rows(i, as_primary=True))]
+        if not tables and not has_returned:
+            return len(acknowledged), None
         check(len(tables) == 1, f"{len(tables)} primaries")
         gaps = [after - before for before, after in itertools.pairwise(acknowledged.values()) if after > self.start_s]
         outage_s = round(sum(gap for gap in gaps if gap > _GAP_S)) if has_returned else None

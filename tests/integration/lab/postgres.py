@@ -85,6 +85,19 @@ class Postgres(Database):
         self._ask(i, f"ALTER SYSTEM SET synchronous_standby_names = '{'*' if is_required else ''}'", ok=True)
         self._ask(i, "SELECT pg_reload_conf()", ok=True)
 
+    def raise_max_connections(self, i: int) -> None:
+        """Raise the setting on this node only. That takes a restart, during which Pacemaker leaves the roles alone."""
+        node = self.nodes[i]
+        self._ask(i, "ALTER SYSTEM SET max_connections = 200", ok=True)
+        pacemaker.tool(node, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
+        pacemaker.tool(node, "crm_resource", "--wait")
+        self._run(node, "pg_ctl", "restart", "-D", f"{_HOME}/data", "-l", f"{_HOME}/log", ok=True)
+        pacemaker.tool(node, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
+        pacemaker.tool(node, "crm_resource", "--wait")
+
+    def has_paused_replay(self, i: int) -> bool:
+        return self._ask(i, "SELECT pg_get_wal_replay_pause_state()").strip() == "paused"
+
     def rebuild(self, i: int) -> None:
         """Save the data of a node on which the cluster is stopped, and replace it with a copy of the other node's."""
         node = self.nodes[i]
