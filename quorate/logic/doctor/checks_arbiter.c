@@ -113,7 +113,10 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
         remedy_add(f, "Check that the nodes of %s are switched on, and run `quorate doctor` on one of them.",
                    name.text);
     }
-    stale_add_start_order(current, true, f->short_remedy, sizeof(f->short_remedy));
+    /* The exceptions do not fit into a notification. */
+    stale_add_start_order(current, false, f->short_remedy, sizeof(f->short_remedy));
+    if (current.count > 0)
+        SAY(f->short_remedy, " With Pacemaker, first run `quorate` here for the exceptions.");
     stale_add_start_order(current, true, f->remedy.text, sizeof(f->remedy.text));
     if (is_shut_down)
         remedy_add(f, "To keep the cluster off, run `quorate silence %s`.", finding_id(f).text);

@@ -233,23 +233,25 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
  * disabled first, because Pacemaker fences its own node if a stop fails, and the node would then boot and
  * rejoin. The sync makes sure that this change survives if fencing cuts the power.
  */
-static void say_how_to_keep_out(const char *current, struct finding *f)
+static void say_how_to_keep_out(struct words current, struct finding *f)
 {
     remedy_add(f, "With Galera or DRBD's fence handler, start %s now: these agents wait for their peer.",
-               current);
+               current.text);
     remedy_add(f,
                "Any other agent may promote this node if it meets %s too soon. So run "
                "`systemctl disable " CLUSTER_UNITS "; sync` here, and then `systemctl stop " CLUSTER_UNITS
                "`.",
-               current);
+               current.text);
+    stale_add_idle_exception(current, f->remedy.text, sizeof(f->remedy.text));
     remedy_add(f,
-               "Start %s, and wait until the services have fully started there. If they do not, repair what "
+               "Otherwise start %s, and wait until the services have fully started there. If they do not, "
+               "repair what "
                "`crm_mon -1rf` shows.",
-               current);
+               current.text);
     remedy_add(f,
                "If this node crashed as the primary, save its data, check the data on %s, and only then "
                "rebuild this node's copy.",
-               current);
+               current.text);
     remedy_add(f, "Then start the units here, and enable those that were enabled.");
 }
 
@@ -258,7 +260,7 @@ static void say_how_to_end_stale_wait(const struct facts *facts, struct finding 
     struct words current = words_field(&facts->core, facts->device.cause.line, "current");
 
     if (stale_may_have_promotable(facts))
-        say_how_to_keep_out(current.text, f);
+        say_how_to_keep_out(current, f);
     else
         remedy_add(f, "Switch %s on, or fix the network.", current.text);
     remedy_add(f, "Going on without %s loses the latest writes, if any service ran there.", current.text);
@@ -331,10 +333,10 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         struct words current = words_field(&facts->core, device->cause.line, "current");
 
         SAY(f->short_what, "The arbiter waits for %s, which may have newer data.", current.text);
+        /* The steps and their exceptions do not fit into a notification. */
         if (stale_may_have_promotable(facts))
             SAY(f->short_remedy,
-                "Disable and then stop pacemaker, corosync and corosync-qdevice here, before you start "
-                "%s. " STALE_START_ALL,
+                "Run `quorate doctor` here before you start %s, or an old copy may be promoted.",
                 current.text);
         else
             SAY(f->short_remedy, "Start %s.", current.text);

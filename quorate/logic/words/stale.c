@@ -91,9 +91,27 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
 }
 
 /*
+ * Such a node has quorum, but receives no data. The text must not suggest confirm-off: after an unattended
+ * failover, people remember the crashed node as the primary. The guide has them read the logs instead.
+ */
+void stale_add_idle_exception(struct words current, char *text, size_t size)
+{
+    struct words exception = {0};
+
+    SAY(exception.text,
+        "If %s%s was in standby or had Pacemaker stopped, first read the guide \"Replicated data\".",
+        current.count == 1 ? "" : "one of ", current.text);
+    words_continue(text, size, exception.text);
+}
+
+/*
  * The order matters: nodes that start together have quorum without the arbiter's vote, and the resource
  * manager may then promote a stale node. The text does not promise that the first node has the latest data,
  * because the arbiter knows only who had quorum.
+ *
+ * Galera and DRBD's fence handler promote nothing until they have met their peer, and then choose the right
+ * copy themselves. That advice has to go by the agent: if it went by how long nothing has been promoted, a
+ * PostgreSQL that is slow to recover would lose to its stale copy.
  */
 void stale_add_start_order(struct words current, bool may_have_promotable, char *text, size_t size)
 {
@@ -104,8 +122,10 @@ void stale_add_start_order(struct words current, bool may_have_promotable, char 
     SAY(order.text,
         "%s had quorum last, so start %s first, and the others once the services have fully started.",
         current.text, current.count == 1 ? current.text : "them");
-    if (may_have_promotable)
-        SAY(order.text, " " STALE_START_ALL);
+    if (may_have_promotable) {
+        SAY(order.text, " With Galera or DRBD's fence handler, start all nodes instead.");
+        stale_add_idle_exception(current, order.text, sizeof(order.text));
+    }
     words_continue(text, size, order.text);
 }
 

@@ -8,13 +8,6 @@
 
 #include "quorate/logic/words/words.h"
 
-/*
- * The exception to the order of starting. These agents promote nothing until they have met their peer, and
- * then choose the right copy themselves. The advice has to go by the agent: if it went by how long nothing
- * has been promoted, a PostgreSQL that is slow to recover would lose to its stale copy.
- */
-#define STALE_START_ALL "With Galera or DRBD's fence handler, start all nodes instead."
-
 /* Returns whether the arbiter has told the local device that `stale_node: wait` is in force. */
 bool stale_rule_is_in_force(const struct facts *facts);
 
@@ -41,9 +34,12 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size);
  */
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size);
 
+/* Appends that the order of starting may be wrong if Pacemaker ran nothing on the `current` nodes. */
+void stale_add_idle_exception(struct words current, char *text, size_t size);
+
 /*
  * Appends in which order to start a cluster that has stopped, if there are `current` nodes. With
- * `may_have_promotable`, it also names the agents for which that order does not work.
+ * `may_have_promotable`, it also names the exceptions to that order.
  */
 void stale_add_start_order(struct words current, bool may_have_promotable, char *text, size_t size);
 
