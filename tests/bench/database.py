@@ -9,6 +9,7 @@ join`.
 
 import argparse
 import dataclasses
+import datetime
 import functools
 import math
 import os
@@ -108,11 +109,40 @@ def keep_out(database, i):
     database.stop_units(i)
 
 
+def logged_at(line):
+    """The time of a line of Pacemaker's log, which has no year."""
+    now = datetime.datetime.now()
+    year = now.year - 1 if line.startswith("Dec") and now.month == 1 else now.year
+    return datetime.datetime.strptime(f"{year} {' '.join(line.split()[:3])}", "%Y %b %d %H:%M:%S.%f")
+
+
+def find_last_primary(database):
+    """Run the guide's command on both nodes, and return the node with the latest promotion. There must be no doubt."""
+    starts, promotions = [], []
+    for i, node in database.nodes.items():
+        first, *lines = node.host.run(["/usr/bin/sh", "-c", guides.promotions_script()], ok=True).out.splitlines()
+        starts.append(logged_at(first))
+        promotions += [(logged_at(line), i, line) for line in lines]
+    at, i, line = max(promotions)
+    assert f"on n{i}: ok" in line and max(starts) < at, f"the logs begin at {starts}, and have {promotions}"
+    return i
+
+
+def start_confirming(database, i):
+    """Start a stale node, and confirm that the other one is off."""
+    database.boot(i, with_manager=False)
+    if is_ours(database):
+        wait_says(database.nodes[i], f"n{3 - i} had quorum last")
+        admin.quorate(database.nodes[i], "confirm-off", f"n{3 - i}", "--yes", says=["may be lost"])
+    database.start_manager(database.nodes[i])
+
+
 def start_in_order(database, last, other_has_crashed=False):
     """Steps 3 to 6: start the node that stopped last, which our arbiter must name, and later the other one."""
     other = 3 - last
     if is_ours(database):
         wait_says(database.lab.the_arbiter, f"start n{last} first")
+        assert find_last_primary(database) == last, f"the logs would allow n{other} to start first"
     database.boot(last)
     database.wait_promoted(last)
     if other_has_crashed:
@@ -192,11 +222,66 @@ def fence_loop(database):
 
 def last_node_is_dead(database):
     if end_fence_loop(database):
-        database.boot(2, with_manager=False)
-        if is_ours(database):
-            wait_says(database.nodes[2], "n1 had quorum last")
-            admin.quorate(database.nodes[2], "confirm-off", "n1", "--yes", says=["may be lost"])
-        database.start_manager(database.nodes[2])
+        start_confirming(database, 2)
+
+
+def boot_unplugged(database, i):
+    """Get at the log of a node whose cluster starts at boot."""
+    for net in ("lan", "arb"):
+        database.pull(net, i)
+    database.boot(i)
+    database.wait(2)
+    assert not database.wait(20, database.cluster.quorate), f"n{i} has quorum without a network"
+    database.stop_units(i)
+    database.broken.clear()
+
+
+def idle_node_stops_last(database):
+    """n1 runs nothing while n2 writes, and yet has quorum last. Upstream's administrator starts it first."""
+    database.wait_promoted(2)
+    database.wait(20)
+    database.shut_down(2)
+    database.wait(20)
+    database.shut_down(1)
+    if not is_ours(database):
+        database.boot(1)
+        return
+    wait_says(database.lab.the_arbiter, "start n1 first", "was in standby or had Pacemaker stopped")
+    boot_unplugged(database, 1)
+    assert find_last_primary(database) == 2, "the logs do not allow n2 to start first"
+    start_confirming(database, 2)
+    database.wait_promoted(2)
+    database.boot(1)
+
+
+def standby_mode(database):
+    database.set_standby(1, True)
+    idle_node_stops_last(database)
+    database.set_standby(1, False)
+    if is_ours(database):
+        database.wait_replicating(1)
+
+
+def stopped_manager(database):
+    database.managers[1].stop(timeout_s=START_S)
+    idle_node_stops_last(database)
+    if is_ours(database):
+        database.wait_replicating(1)
+
+
+def nobody_is_named(database):
+    """n1 falls behind, but stays a member until both nodes lose power."""
+    database.block_replication(True)
+    database.wait(10)
+    for i in (1, 2):
+        database.power_off(i)
+    if is_ours(database):
+        assert "had quorum last" not in wait_says(database.lab.the_arbiter, "has vanished")
+    first = find_last_primary(database)
+    database.boot(first)
+    database.wait_promoted(first)
+    database.boot(3 - first)
+    database.wait_replicating(3 - first)
 
 
 # ---- reboots: our administrator follows the same guide, and upstream's has no command to ask ----
@@ -362,6 +447,11 @@ ROWS = {
         "returns",
         in_flight=math.inf,
     ),
+    "standby": Row("n1 is put into standby; n2 is shut down, and 20 s later n1", standby_mode, 1, "returns"),
+    "redis_standby": Row("The same with Redis", standby_mode, 1, "returns", kind=Redis),
+    "stopped": Row("Pacemaker is stopped on n1; n2 is shut down, and 20 s later n1", stopped_manager, 2, "returns"),
+    "redis_stopped": Row("The same with Redis", stopped_manager, 2, "returns", kind=Redis),
+    "unnamed": Row("Both nodes lose power at once; the last primary starts first", nobody_is_named, 2, "returns"),
     "patch": Row("Both nodes are rebooted in turn", patch_day, 2, "returns"),
     "replication": Row("Only replication fails, and the primary is to be rebooted", broken_replication, 2, "returns"),
     "synchronous": Row("The synchronous standby is to be rebooted", synchronous_standby, 2, "continues"),

@@ -110,6 +110,11 @@ class Database(abc.ABC):
         self.nodes[i].stop()
         self.power_off(i)
 
+    def set_standby(self, i: int, is_on: bool) -> None:
+        """Put this node into Pacemaker's standby mode, or end that. Waits until its Pacemaker answers."""
+        command = ["/usr/sbin/crm_attribute", "-N", f"n{i}", "-n", "standby", "-v", "on" if is_on else "off"]
+        check(self.wait(pacemaker.WAIT_S, lambda: self.nodes[i].host.run(command).status == 0), "standby is set")
+
     def stop_all(self, order: Sequence[int], interval_s: float) -> None:
         """As `pcs cluster stop --all` does it: first Pacemaker on all nodes, and then corosync."""
         for manager in self.managers.values():

@@ -21,6 +21,11 @@ def blocks(page: str) -> dict[tuple[str, str], str]:
     return found
 
 
+def promotions_script() -> str:
+    """The guide's command that prints the start of a node's log, and its promotions."""
+    return 'sudo() { "$@"; }\n' + blocks(REPLICATED_DATA)["sh", "promotions"]
+
+
 def reboot_script(service: str) -> str:
     """The guide's command for a reboot, with its check for this service. It prints REBOOTS instead of rebooting.
 
