@@ -10,6 +10,7 @@ from __future__ import annotations
 import abc
 import itertools
 import pathlib
+import re
 import signal
 import time
 from collections.abc import Callable, Sequence
@@ -184,7 +185,8 @@ class Database(abc.ABC):
     # ---- what the client has seen ----
 
     def _acknowledged(self) -> dict[int, float]:
-        return {int(row): float(at) for row, at in map(str.split, self.client.text().splitlines())}
+        """When each row was acknowledged. The client's output may also have a server's notice, which libpq prints."""
+        return {int(row): float(at) for row, at in re.findall(r"^(\d+) (\S+)$", self.client.text(), re.M)}
 
     def serves(self) -> bool:
         return max(self._acknowledged().values(), default=0) > time.monotonic() - _GAP_S
