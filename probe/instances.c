@@ -185,10 +185,9 @@ static void correct_roles(const struct state *state)
     xmlXPathFreeNodeSet(pending);
 }
 
-/* Marks an instance as failed if its latest operation is a failed change of role. */
-static void restore_failures(const struct state *state)
+/* Returns a new index of the active instances, for find_instance(). */
+static xmlHashTable *index_instances(const struct state *state)
 {
-    xmlNodeSet *last = xml_select(state->status, HISTORIES "[not(*/@call='-1')]/*[last()]");
     xmlHashTable *instances = xml_index_new();
 
     for (int i = 0; i < state->places->nodeNr; i++) {
@@ -197,14 +196,28 @@ static void restore_failures(const struct state *state)
         xml_index_add(instances, xml_attribute(place->parent, "id"), xml_attribute(place, "name"),
                       place->parent);
     }
+    return instances;
+}
+
+/* Returns the resource that is active on the node of this history, or NULL. */
+static xmlNode *find_instance(xmlHashTable *instances, const xmlNode *history)
+{
+    return xml_index_get(instances, xml_attribute(history, "id"), xml_attribute(history->parent, "name"));
+}
+
+/* Marks an instance as failed if its latest operation is a failed change of role. */
+static void restore_failures(const struct state *state)
+{
+    xmlNodeSet *last = xml_select(state->status, HISTORIES "[not(*/@call='-1')]/*[last()]");
+    xmlHashTable *instances = index_instances(state);
+
     for (int i = 0; i < last->nodeNr; i++) {
         const xmlNode *operation = last->nodeTab[i], *history = operation->parent;
         xmlNode *resource;
 
         if (!changes_role(operation) || has_succeeded(operation))
             continue;
-        resource =
-            xml_index_get(instances, xml_attribute(history, "id"), xml_attribute(history->parent, "name"));
+        resource = find_instance(instances, history);
         if (xml_has(resource, "nodes_running_on", "1"))
             xmlSetProp(resource, BAD_CAST "failed", BAD_CAST "true");
     }
@@ -383,14 +396,6 @@ static bool has_failed_start(const xmlNode *history)
     return false;
 }
 
-/* Returns whether Pacemaker keeps the instance running despite its failure, because of on-fail=ignore. */
-static bool is_failure_ignored(const struct state *state, const xmlNode *history)
-{
-    return xml_exists(state->status,
-                      "/*/" SERVICES "[@id='%s' and @failure_ignored='true' and node/@name='%s']",
-                      xml_attribute(history, "id"), xml_attribute(history->parent, "name"));
-}
-
 /* Returns the resource that this history belongs to, or NULL for a fence device. */
 static const xmlNode *find_resource(const struct state *state, const xmlNode *history)
 {
@@ -438,6 +443,7 @@ json_t *instances_list_failures(const struct state *state)
 {
     xmlNodeSet *histories = xml_select(state->status, HISTORIES);
     struct failed_actions actions = index_failed_actions(state);
+    xmlHashTable *instances = index_instances(state);
     json_t *failures = json_array();
 
     for (int i = 0; i < histories->nodeNr; i++) {
@@ -453,13 +459,14 @@ json_t *instances_list_failures(const struct state *state)
         answer_set(failure, "node", host_name(state, history->parent));
         json_object_set_new(failure, "time", json_integer(time));
         json_object_set_new(failure, "start", json_boolean(has_failed_start(history)));
-        if (is_failure_ignored(state, history))
+        if (xml_has(find_instance(instances, history), "failure_ignored", "true"))
             json_object_set_new(failure, "ignored", json_true());
         if (xml_index_get(actions.hung, xml_attribute(history, "id"), NULL) != NULL)
             json_object_set_new(failure, "timeout_s",
                                 json_integer(operation_timeout_s(state, resource, "monitor")));
         json_array_append_new(failures, failure);
     }
+    xmlHashFree(instances, NULL);
     xmlHashFree(actions.latest, NULL);
     xmlHashFree(actions.hung, NULL);
     xmlXPathFreeNodeSet(histories);
