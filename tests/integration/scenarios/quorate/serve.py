@@ -656,11 +656,12 @@ def test_page_services__shows_that_the_vote_follows_the_service(lab):
         browser.check_clean()
 
 
-def _plant_day(node, names):
+def _plant_day(node, names, has_slow_monitor=False):
     """Writes the saved service log of an earlier boot: the last service was down for an hour, and nobody has recorded
     the two hours before this boot."""
     start_ms, minute_ms = int(time.time() - 25 * 3600) * 1000, 60000
     lines = [(0, "begin"), *((0, f"running\t{name}\tn1") for name in names)]
+    lines += [(600, f"failed\t{names[-1]}\tn1\t{start_ms // 1000 + 600 * 60}\t60")] * has_slow_monitor
     lines += [(600, f"down\t{names[-1]}\t"), (660, f"running\t{names[-1]}\tn2"), (23 * 60, "alive")]
     text = "".join(f"\n{start_ms} {start_ms + minute * minute_ms} {line}" for minute, line in lines)
     node.host.run(["/usr/bin/install", "-D", "/dev/stdin", "/var/lib/quorate/service-events"], stdin=text, ok=True)
@@ -680,7 +681,7 @@ def test_page_lists_troubled_services_first(lab, count):
     broken = names[count // 2]
     own_etc(one)
     quorate(one, "silence", "pauses")
-    _plant_day(one, names)
+    _plant_day(one, names, has_slow_monitor=True)
     answer = {
         "manager": "Pacemaker",
         "nodes": [{"name": "n1"}, {"name": "n2"}],
@@ -699,7 +700,7 @@ def test_page_lists_troubled_services_first(lab, count):
         if count > 1:
             assert rows[1][:2] == [names[-1], "Running on n2"]
             assert re.fullmatch("g+b{2,3}g+u{4,6}g?", rows[1][2])
-            assert "1 interruption, about 1 hour in total" in browser.text()
+            assert "1 interruption, about 1 hour in total, plus up to 60 seconds unnoticed" in browser.text()
         assert "its vote lasts" not in browser.text(), "quorum does not depend on the vote"
         browser.resize(_SCREENS["desktop"])
         assert browser.value("document.querySelector('#events li').getBoundingClientRect().bottom < innerHeight")
