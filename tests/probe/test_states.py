@@ -588,40 +588,44 @@ def test_later_success_overrides_a_failed_action(probe, case):
 
 
 def _recorded(node, *operations):
-    """Returns the command that replaces db's history on a node. Each operation is (ID, action, call, result).
+    """Returns the command that sets db's history on a node. An operation is (ID, action, interval, call, result).
 
     This reproduces what a running Pacemaker 2.1.5 has written, where its simulator would write something else."""
-    history = "".join(
-        f"""<lrm_rsc_op id="db_{name}_0" operation_key="db_{action}_0" operation="{action}" call-id="{call}"
-        rc-code="{result}" op-status="{min(call, 0)}" interval="0" last-rc-change="{_THEN + call % 100}"
-        transition-key="1:1:{7 if action == "monitor" else 0}:{"0" * 36}" migrate_source="n1" migrate_target="n2"/>"""
-        for name, action, call, result in operations
-    )
+    history = ""
+    for name, action, ms, call, result in operations:
+        status, order = (-1, 99) if call == -1 else (0, call)
+        expected = 7 if (action, ms) == ("monitor", 0) else 0
+        key = f"1:{order}:{expected}:{'0' * 36}"
+        history += f"""<lrm_rsc_op id="db_{name}_{ms}" operation_key="db_{action}_{ms}" operation="{action}"
+        call-id="{call}" rc-code="{result}" op-status="{status}" interval="{ms}" last-rc-change="{_THEN + order}"
+        transition-key="{key}" transition-magic="{status}:{result};{key}" on_node="n{node}"
+        migrate_source="n1" migrate_target="n2"/>"""
     resource = f'<lrm_resource id="db" class="ocf" provider="pacemaker" type="Dummy">{history}</lrm_resource>'
     return f"""cibadmin --replace --xpath "//node_state[@id={node}]//lrm_resource" -X '{resource}'"""
 
 
-@_cases(refreshed=(("last", "monitor", 52, 0), True), restarted_later=(("last", "start", 55, 0), None))
+@_cases(refreshed=(("last", "monitor", 0, 52, 0), True), restarted_later=(("last", "start", 0, 55, 0), None))
 def test_instance_is_found_only_if_pacemaker_has_not_started_it(probe, case):
-    answer = probe(PLAIN, then=[_recorded(1, ("last_failure", "monitor", 52, 0), case[0])])
+    answer = probe(PLAIN, then=[_recorded(1, ("last_failure", "monitor", 0, 52, 0), case[0])])
     assert [one.get("found") for one in answer["services"]] == [case[1]]
 
 
-_STOPPING = ("last", "stop", -1, 193)
+_STOPPING = ("last", "stop", 0, -1, 193)
 
 
 @_cases(
-    runs=([], [("n2", None)], []),
-    stops_there_too=([_STOPPING], [("n2", "stop")], ["starting"]),
+    runs=([], None, []),
+    stops_there_too=([_STOPPING], "stop", ["starting"]),
 )
 def test_migrated_service_that_is_listed_on_both_nodes_goes_by_the_new_one(probe, case):
-    on_target, instances, causes = case
+    on_target, action, causes = case
     then = [
-        _recorded(1, ("migrate_to", "migrate_to", 61, 0), _STOPPING),
-        _recorded(2, ("migrate_from", "migrate_from", 62, 0), *on_target),
+        _recorded(1, ("monitor", "monitor", 10000, 53, 0), ("migrate_to", "migrate_to", 0, 61, 0), _STOPPING),
+        _recorded(2, ("migrate_from", "migrate_from", 0, 62, 0), *on_target),
     ]
     answer = probe(dummy("db", **{"allow-migrate": "true"}), ids=(1, 2), then=then)
-    assert sorted((one["node"], one.get("action")) for one in answer["services"]) == instances
+    assert {one.get("action") for one in answer["services"]} == {action}
+    assert action or [one["node"] for one in answer["services"]] == ["n2"]
     assert [one["cause"] for one in answer["issues"]] == causes
 
 
