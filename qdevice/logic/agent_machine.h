@@ -122,7 +122,7 @@ struct agent {
     uint64_t lookup_until_ms;
     uint64_t attempt_until_ms; /* the deadline for the TCP connection to this address */
     uint64_t connect_until_ms; /* the deadline for INIT_REPLY from this address */
-    uint32_t attempt_ms;       /* the timeout for a TCP connection; grows until the first session */
+    uint32_t attempt_ms;       /* the timeout for a TCP connection; grows while nothing answers */
     uint32_t pause_ms;         /* the next pause between attempts, before jitter */
     uint32_t failures;         /* consecutive failed attempts */
     struct agent_refusals refusals;

@@ -430,16 +430,18 @@ void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *t
 }
 
 /*
- * Gives up on an address that did not answer in time. Before the first session the timeout doubles each time,
- * since the arbiter may just be far away.
+ * Gives up on an address that did not answer in time. The line may just be slow, so the timeout doubles, up
+ * to the longest round trip that leaves time for the handshake. While a lease is running out, the timeout
+ * stays short, because only a quick answer could save the vote.
  */
 static void give_address_up(struct agent *a)
 {
-    uint32_t longest = a->config.timing.connect_timeout_ms;
+    const struct timing *timing = &a->config.timing;
+    uint32_t longest_ms = MAX(timing->attempt_ms, timing->connect_timeout_ms / HANDSHAKE_ROUND_TRIPS);
 
-    if (a->session == 0)
-        a->attempt_ms = a->attempt_ms * 2 < longest ? a->attempt_ms * 2 : longest;
-    a->pause_ms = a->config.timing.pause_ms_min; /* waiting for the answer was a long enough pause */
+    if (!vote_rides(a))
+        a->attempt_ms = MIN(a->attempt_ms * 2, longest_ms);
+    a->pause_ms = timing->pause_ms_min; /* waiting for the answer was a long enough pause */
     note_problem(a, OBSTACLE_NETWORK, "it does not answer");
     agent_act_close(a, false);
     fail(a);

@@ -34,15 +34,26 @@ TEST(reconnect_delay_backs_off_with_jitter)
     agent_driver_fini(&d);
 }
 
-/* An arbiter that vanished is found again within a second of its return. */
+/* Lets the attempt that has just begun time out, and returns how long the device has waited. */
+static uint64_t time_out_attempt(void)
+{
+    uint64_t start_ms = d.now_ms;
+
+    while (strstr(agent_driver_pass(&d, 1), "CLOSE") == NULL)
+        continue;
+    return d.now_ms - start_ms;
+}
+
+/* TCP repeats its SYN after a second, so an arbiter that vanished is found within a second of its return. */
 TEST(connect_timeout_is_followed_by_a_retry_without_backoff)
 {
-    agent_driver_ready(&d, OURS); /* after one success, attempts time out in 600 ms */
+    agent_driver_ready(&d, OURS);
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     agent_driver_pass(&d, 101);
     for (int i = 0; i < 20; i++) {
         agent_driver_resolved(&d, 1);
-        assert_non_null(strstr(agent_driver_pass(&d, 701), "RESOLVE a"));
+        assert_in_range(time_out_attempt(), 600, 1900);
+        assert_non_null(strstr(agent_driver_pass(&d, 101), "RESOLVE a"));
     }
     agent_driver_fini(&d);
 }
@@ -97,6 +108,29 @@ static void granted_at(bool ours, uint32_t address_count)
     introduce();
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
     agent_driver_pass_answered(&d, 1000);
+}
+
+/* The line may be slow, or may have become slow since the last session. */
+TEST(every_address_gets_more_time_once_the_vote_is_lost)
+{
+    for (uint32_t address_count = 1; address_count <= 3; address_count++) {
+        granted_at(OURS, address_count);
+        agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+        for (int round = 0; round < 10; round++) {
+            agent_driver_pass(&d, 101);
+            agent_driver_resolved(&d, address_count);
+            for (uint32_t address = 0; address < address_count; address++) {
+                bool has_vote = d.cast == AGENT_CAST_YES;
+                uint64_t waited_ms = time_out_attempt();
+
+                if (has_vote)
+                    assert_int_equal(waited_ms, 600);
+                if (round == 9)
+                    assert_int_equal(waited_ms, 1600);
+            }
+        }
+        agent_driver_fini(&d);
+    }
 }
 
 TEST(device_tries_the_next_address_after_half_a_lease_of_silence)

@@ -46,6 +46,17 @@ def test_device_wan__distant_arbiter_decides_splits_in_time(lab, flavour):
     check_no_overlap(lab)
 
 
+@pytest.mark.parametrize("nodes", [2, 4])
+def test_device_slow_line__reconnects_after_the_arbiter_has_restarted(lab, nodes):
+    """The round trip grows to 800 ms, which is longer than the device's first attempts to connect."""
+    arbiter, cluster, lines = wan(lab, seeds=range(nodes), nodes=nodes)
+    for line in lines.values():
+        line.delay(400)
+    arbiter.stop()
+    arbiter.start()
+    cluster.wait_votes(dict.fromkeys(cluster.nodes, "ACK"), 45)
+
+
 def _after_next_echo(line, delay_ms):
     """Return this long after the device has sent an echo, which is the first frame after a silence."""
     carried, since = line.carried, now_ns()
