@@ -366,6 +366,13 @@ def only_lan_failed(record, until_ns):
     )
 
 
+def _has_votes(record, nodes, at_ns):
+    """Whether these nodes have enough votes for quorum, by themselves or with an arbiter that they all reach."""
+    failed = {outage.subject for outage in record.outages if outage.covers(at_ns)}
+    vote_depends_on = {(ARBITER, "arbiter")}.union(*map(_path_to_arbiter, nodes))
+    return len(nodes) + (0 if failed & vote_depends_on else record.config.device_votes) >= record.quorum
+
+
 def _partitions_with_votes(record, at_ns):
     """{partition: whether it needs the arbiter's vote}. A partition is a set of running cores that all hear each other,
     and neither hear nor are heard by any other. So a half-deaf network has none, and is owed nothing."""
@@ -379,10 +386,7 @@ def _partitions_with_votes(record, at_ns):
     for nodes in set(contacts.values()):
         if any(contacts[node] != nodes for node in nodes) or failed & set(itertools.permutations(nodes, 2)):
             continue
-        vote_depends_on = {(ARBITER, "arbiter")}.union(
-            *({(node, "device"), (node, ARBITER), (ARBITER, node)} for node in nodes)
-        )
-        if len(nodes) + (0 if failed & vote_depends_on else config.device_votes) >= record.quorum:
+        if _has_votes(record, nodes, at_ns):
             found[nodes] = len(nodes) < record.quorum
     return found
 
@@ -425,13 +429,27 @@ def _waits_for_extended_lease(record, node, at_ns):
     )
 
 
+def _could_be_quorate(record, node, at_ns):
+    """Whether the node's present ring is enough for quorum: all its members are in it, they have the votes, and no
+    node outside it is quorate."""
+    members = record.ring(node, at_ns)[1]
+    others = set(record.config.node_ids) - members
+    if any(record.ring(member, at_ns)[1] != members for member in members):
+        return False
+    if any(record.belief(other, at_ns).quorate for other in others):
+        return False
+    return _has_votes(record, members, at_ns)
+
+
 def _waits_for_upstream_ring(record, nodes, since_ns, at_ns):
-    """Whether each node of the partition that lacks quorum is still missing one of the others in its ring.
+    """Whether each node of the partition that lacks quorum is missing one of the others in its ring, and needs it.
 
     With the same accidents, upstream's core sometimes needs several more consensus timeouts to form that ring."""
     if record.core == "ours" or at_ns - since_ns >= record.ring_change_ns + _OWED_MARGIN + _RING_WAIT_MAX:
         return False
     waiting = [node for node in nodes if not record.belief(node, at_ns).quorate]
+    if any(_could_be_quorate(record, node, at_ns) for node in waiting):
+        return False
     return not any(record.ring(node, at_ns)[1].issuperset(nodes) for node in waiting)
 
 

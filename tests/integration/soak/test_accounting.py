@@ -2,6 +2,7 @@
 """The soak's accounting on made-up rounds: each column can be non-zero, and each excuse has its limits. Times are in
 seconds."""
 
+import itertools
 import math
 import tempfile
 
@@ -43,17 +44,17 @@ def alone(node, at, quorate, answer_at=None):
     return ring(at, node) + answer(answer_at or at, node, quorate)
 
 
-def record(outages, *logs, core="ours", device="ours", **more):
-    """100 s of a two-node cluster that starts healthy; token + consensus is 6.6 s. `logs` are those of the nodes'
-    watchers."""
-    watches = []
+def record(outages, *logs, core="ours", device="ours", nodes=2, **more):
+    """100 s of a cluster that starts healthy; token + consensus is 6.6 s, or 9.5 s with four nodes. `logs` are those
+    of the nodes' watchers."""
+    watches, everyone = [], ",".join(map(str, range(1, nodes + 1)))
     for node, lines in enumerate(logs, 1):
         with tempfile.NamedTemporaryFile("w") as log:
-            log.writelines(ring(1, "1,2") + answer(1, "1,2", True) + lines)
+            log.writelines(ring(1, everyone) + answer(1, everyone, True) + lines)
             log.flush()
             watches.append(Watch(node, log.name).update())
     return accounting.Record(
-        ClusterConfig(token_ms=0, timeout_ms=0), core, device, ns(2), ns(100), watches, outages, **more
+        ClusterConfig(nodes=nodes, token_ms=0, timeout_ms=0), core, device, ns(2), ns(100), watches, outages, **more
     )
 
 
@@ -213,6 +214,20 @@ def examples():
     yield "or a late ring of our core", merged(40, 40, "ours"), True, {"owed_s": 10.4}
     in_old_ring = record(off, answer(15, "1,2", False) + alone(1, 30, True), answer(10, "", False), core=UPSTREAM)
     yield "or quorum that is lost in the old ring", in_old_ring, True, {"owed_s": 10.4}
+
+    def late_vote(rings, outages=()):
+        """Each node has its ring from 16.6, without quorum. The LAN is back at 17, and one ring has quorum at 40."""
+        ids = range(1, len(rings) + 1)
+        everyone = ",".join(map(str, ids))
+        broken = [loss for pair in itertools.combinations(ids, 2) for loss in apart(*pair, 10, 17)]
+        logs = [alone(members, 16.6, False) + alone(everyone, 40, True) for members in rings]
+        return record([*broken, *outages], *logs, core=UPSTREAM, nodes=len(rings))
+
+    no_arbiter = outage("off", (ARBITER, "arbiter"), 3)
+    yield "or a late vote for a half whose own ring is complete", late_vote(["1", "2"]), True, {"owed_s": 13.4}
+    yield "also of four nodes", late_vote(["1,2", "1,2", "3", "4"]), True, {"owed_s": 10.5}
+    yield "a half that has lost a member is excused", late_vote(["1,2", "2", "3", "4"]), True, {"ring_wait_s": 10.5}
+    yield "and so is one without the arbiter", late_vote(["1", "2"], no_arbiter), True, {"ring_wait_s": 13.4}
 
     def survivor_lost(kind, at, daemon="device", first="off", **more):
         """Node 2 goes down at 10 and is back at 40. Node 1 is alone from 16.6 until its own outage. Node 2 gets the
