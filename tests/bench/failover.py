@@ -136,14 +136,14 @@ CASES = {
 }
 
 
-def measure_inside(index, flavour, scratch, far):
-    """In the sandbox: one case, once; prints its two numbers. `far` is the line to the arbiter, if there is one."""
+def measure_inside(index, flavour, scratch, core):
+    """In the sandbox: one case, once; prints its two numbers."""
     isolate.enter()
     case = list(CASES.values())[index]
     with Lab(
         scratch / f"{index}-{flavour}-{os.getpid()}-{time.monotonic_ns()}",
         runner.certificates_path(scratch),
-        Mix(flavour, arbiter=flavour, device=flavour, core=far.core),
+        Mix(flavour, arbiter=flavour, device=flavour, core=core),
         watcher=runner.watcher_path(scratch),
     ) as lab:
         arbiter = lab.arbiter(flavour, quiet=True)
@@ -151,12 +151,9 @@ def measure_inside(index, flavour, scratch, far):
         cluster = lab.cluster(
             start=False, token_ms=1000, totem={"hold": 30} if case is lan_partition_short_hold else {}
         )
-        lines = cluster.bad_lines(far.delay_ms, (far.seed, far.seed + 1)) if far.delay_ms else {}
         cluster.start()
         cluster.wait_all()
         arbiter.wait_all_known()
-        for line in lines.values():
-            line.lose(far.loss_percent)
         print("measured %.1f %.1f" % case(lab, cluster))
 
 
@@ -188,22 +185,15 @@ def main():
     parser.add_argument("--only", default="", help="only cases containing this text")
     parser.add_argument("--flavour", choices=("ours", "upstream"), help="only this pair")
     parser.add_argument(
-        "--delay-ms", type=float, default=0, help="of the line to the arbiter, one way (default: a LAN)"
-    )
-    parser.add_argument(
-        "--loss-percent", type=float, default=0, help="of that line, in each direction; needs --delay-ms"
-    )
-    parser.add_argument("--seed", type=int, default=1, help="of the first run: which frames are lost")
-    parser.add_argument(
         "--core", choices=("ours", "upstream"), default="upstream", help="under both (default %(default)s)"
     )
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     if arguments.inside:
-        measure_inside(int(arguments.inside[0]), arguments.inside[1], pathlib.Path(arguments.inside[2]), arguments)
+        measure_inside(int(arguments.inside[0]), arguments.inside[1], pathlib.Path(arguments.inside[2]), arguments.core)
         return 0
 
-    def measure_one(index, flavour, scratch, run):
+    def measure_one(index, flavour, scratch, _):
         return side_by_side.measure(
             [
                 __file__,
@@ -211,12 +201,6 @@ def main():
                 str(index),
                 flavour,
                 str(scratch),
-                "--delay-ms",
-                str(arguments.delay_ms),
-                "--loss-percent",
-                str(arguments.loss_percent),
-                "--seed",
-                str(arguments.seed + 2 * run),
                 "--core",
                 arguments.core,
             ],

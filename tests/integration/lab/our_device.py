@@ -5,15 +5,12 @@ from __future__ import annotations
 
 import json
 import pathlib
-import re
 from collections.abc import Callable, Sequence
 from typing import Any
 
 from .arbiter import Arbiter
 from .bad_line import BadLine
 from .cluster import Cluster, Lab, Node
-from .host import Process
-from .programs import program
 from .wait import Failure, check, now_ns, poll_pause, wait_for
 from .watch import quorate_ms
 
@@ -53,17 +50,6 @@ def wan(
 def leases_ended(node: Node) -> int:
     """How often the device has withdrawn its vote because the arbiter seemed silent."""
     return node.device.text().count("the vote's lease has expired")
-
-
-def watch_lease(node: Node) -> Process:
-    """Have the device's tool note ten times a second how much of the lease is left; `leases_left_ms` reads it."""
-    sample = 'while "$0" -s --format=json; do /bin/sleep 0.1; done'
-    return node.host.start(["/bin/sh", "-c", sample, program("corosync-qdevice-tool", "ours")], log="lease")
-
-
-def leases_left_ms(watching: Process) -> list[int]:
-    """All that `watch_lease` has seen while the device cast its vote."""
-    return [int(left) for left in re.findall(r'"cast": *"yes",[^}]*"lease_left_ms": *([0-9]+)', watching.text())]
 
 
 def reconnections(node: Node) -> int:
