@@ -8,6 +8,7 @@ from vm.machines import ADDRESSES, check, reboot
 from vm.managers import invite, join, service_history, tree, wait_votes
 from vm.trees import PACKAGES
 
+JOIN = "sudo quorate join arbiter.example"
 NEW_CA = """systemctl stop corosync-qnetd
 rm -r /etc/corosync/qnetd/* /var/lib/corosync-qnetd/*
 corosync-qnetd-certutil -i
@@ -34,15 +35,27 @@ def install(machines):
     return arbiter, nodes
 
 
-def add_and_remove(arbiter, nodes):
+def grow_to_three(nodes):
+    page = blocks("docs/howto/nodes.md")
+    first, _, third = nodes
+    first.says("! pcs cluster node add n3", "Error: .*arbiter.example")
+    join(nodes[:2], page["sh", "leave"], ["none"] * 2, 2, "--force")
+    first.must(page["sh", "pcs-add"])
+    wait_votes(nodes, 3)
+    first.says("quorate || true", "counts 3 of 3 votes, and needs 2")
+    third.must("pcs cluster stop")
+    first.wait_says("corosync-quorumtool -s", "Total votes: +2$", "Flags: +Quorate *$")
+    third.must("pcs cluster start --wait=300")
+
+
+def shrink_from_lms(arbiter, nodes):
+    """The three nodes first get an arbiter again, for which only the new one needs a code."""
     page = blocks("docs/howto/nodes.md")
     first = nodes[0]
-    first.says("! pcs cluster node add n3", "Error: .*arbiter.example")
-    first.must(page["sh", "pcs-add"])
-    join(nodes, page["sh", "join"], invite(arbiter, page["sh", "invite"]), 5, "--force")
+    join(nodes, JOIN, ["none", "none", *invite(arbiter, "quorate invite mycluster n3")], 5, "--force")
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+LMS", "Node ID 3:")
     first.must(page["sh", "pcs-remove"])
-    first.says(page["sh", "join"], "needs no change")
+    first.says(JOIN, "needs no change")
     join(nodes[:2], page["sh", "algorithm"], ["none"] * 2, 3)
     arbiter.must(page["sh", "revoke"].replace("sudo quorate", "sudo quorate --yes"))
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+Fifty-Fifty", "Node ID 1:", "Node ID 2:")
@@ -72,8 +85,9 @@ def test_howto__changing_nodes_and_arbiter_keeps_the_service_running(make_machin
     arbiter, nodes = install(make_machines(dict.fromkeys(ADDRESSES, tree()), config=None))
     pair = nodes[:2]
     before = service_history(pair)
-    join(pair, "sudo quorate join arbiter.example", invite(arbiter, "quorate invite mycluster n1 n2"), 3)
-    add_and_remove(arbiter, nodes)
+    join(pair, JOIN, invite(arbiter, "quorate invite mycluster n1 n2"), 3)
+    grow_to_three(nodes)
+    shrink_from_lms(arbiter, nodes)
     restore_and_replace(arbiter, pair)
     check(
         service_history(pair) == before,

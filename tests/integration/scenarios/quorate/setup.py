@@ -229,6 +229,21 @@ def test_setup_add_and_remove_nodes__first_two_nodes_keep_quorum(lab):
     site.cluster.wait_quorate([1], not_quorate=[2])
 
 
+@pytest.mark.mixes(*ANY_NODES)
+@pytest.mark.parametrize("count", [2, 4])
+def test_setup_grow_to_odd_number__cluster_needs_no_arbiter(lab, count):
+    """The recipe of docs/howto/nodes.md, with plain corosync. Afterwards the arbiter and the first node fail."""
+    site = Site(lab, nodes=count + 1, listed=count).join(count + 1)
+    old = list(site.nodes)
+    in_turn(old, "leave", "--force", votes=count)
+    site.list_nodes(count + 1)
+    admin.boot(site.nodes[-1])
+    wait_votes(site.nodes, count + 1)
+    site.arbiter.kill()
+    site.lose(1)
+    site.check_kept_quorum(old[1:])
+
+
 # ---- with a dead node ----
 
 
