@@ -4,11 +4,14 @@
 import contextlib
 import os
 import pathlib
+import re
 import signal
+import time
 import types
 
 import pytest
 
+from lab import doctor
 from lab.admin import FAILED, command, quorate, root
 from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, leave_alone, own_etc, wait_finding, wait_gone
 from lab.inbox import Inbox
@@ -28,18 +31,18 @@ def _inbox(lab, directory=None):
     return Inbox(lab.wires.address("arb", _GUEST), directory, lab.note)
 
 
-def _run_sender(machine):
-    sender = machine.host.start(command("notify", "--run"), log="sender")
+def _run_sender(machine, env=None):
+    sender = machine.host.start(command("notify", "--run"), log="sender", env=env)
     wait_for("the sender", lambda: "notify/socket" in machine.host.run(["/usr/bin/ss", "-xl"]).out, 30)
     return sender
 
 
-def _start_sender(machine, inbox):
+def _start_sender(machine, inbox, env=None):
     """Also after a boot, because the lab's /etc/quorate does not survive one."""
     own_etc(machine)
     for name in OF_THE_MACHINE:
         quorate(machine, "silence", name)
-    sender = _run_sender(machine)
+    sender = _run_sender(machine, env)
     quorate(machine, "notify", inbox.url, says=["Sent a test message"])
     return sender
 
@@ -63,6 +66,20 @@ def test_notify_last_node__reports_the_loss_of_arbiter_and_quorum(lab):
     one.power_off()
     message = _within_limit(lab, inbox, lambda: (one.boot(), _start_sender(one, inbox)), "[n1] n1 has no quorum")
     assert "lost power" in message.body
+
+
+def test_notify_expiry__warning_reaches_the_phone(lab):
+    """The clock of each machine's sender is so far ahead that the certificates expire in a few days."""
+    arbiter, inbox = lab.arbiter(), _inbox(lab)
+    one = healthy_cluster(lab).nodes[1]
+    expiry_s = int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', doctor.quorate(one, "metrics").out)[1])
+    for machine in (one, arbiter):
+        _start_sender(machine, inbox, doctor.shifted(lab, expiry_s - int(time.time()) - 9 * 86400))
+
+    def warned():
+        return {message.json["host"] for message in inbox.messages if "expires in" in message.title}
+
+    wait_for("a warning from each machine", lambda: warned() == {"n1", "arbiter"}, 240)
 
 
 @pytest.mark.ci
