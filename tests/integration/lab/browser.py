@@ -165,6 +165,11 @@ class Browser:
         with open(path, "wb") as file:
             file.write(base64.b64decode(shot["data"]))
 
+    def keep_screenshot(self, name: str) -> None:
+        """Write the page to this file in the directory Q_SCREENSHOTS, if that is set."""
+        if directory := os.environ.get("Q_SCREENSHOTS"):
+            self.screenshot(pathlib.Path(directory, name))
+
     def check_clean(self) -> None:
         """Nobody has complained on the console, and nothing was loaded but from the page's own host."""
         self.value("0")  # what has happened by now has been reported
