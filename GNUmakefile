@@ -114,11 +114,12 @@ site:
 release:
 	@test -z "$$(git -c safe.directory='*' --no-optional-locks status --porcelain 2>/dev/null)" || \
 	    { echo 'The tree has changes. Commit them first, or --version would name the wrong commit.' >&2; exit 1; }
-	@.ci/packages repository
+	@.ci/packages repository site
 	@test -n '$(KEY)' && gpg --list-secret-keys '$(KEY)' >/dev/null || \
 	    { echo 'Name the GnuPG key that signs the apt repository: make release KEY=... See CONTRIBUTING.md.' >&2; exit 1; }
 	@rm -rf build/release build/debs build/quorate-*.tar.xz
-	+@$(MAKE) --no-print-directory deps site image dist
+	+@$(MAKE) --no-print-directory deps image dist
+	@packaging/site/build build/release/apt build/quorate-*.tar.xz
 	@for release in $(RELEASES); do \
 	    for architecture in $(filter amd64 arm64,$(ARCHS)); do \
 	        purpose=$$architecture; [[ $$architecture != "$(ARCHITECTURE)" ]] || purpose=build; \
@@ -127,7 +128,6 @@ release:
 	    done; \
 	    debian/repository build/release/apt '$(KEY)' $$release build/debs/$$release/*/*/*.deb || exit; \
 	done
-	@cp -R build/site/. build/release/apt
 	@cp build/quorate-*.tar.xz $(ARCHS:%=build/static/quorate-%) $(ARCHS:%=build/static/quorate-arbiter-%.tar) \
 	    build/static/NOTICES build/release
 	@tar -C build/static/libraries/sources --sort=name --owner=0 --group=0 --transform 's/^packages/quorate-static-sources/' \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What `make site` renders is complete, has no broken link, and loads nothing from elsewhere."""
+"""A release's site is complete, has no broken link, and loads nothing from elsewhere."""
 import html
 import json
 import os
@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from lab.guides import blocks, front_page_commands
 from lint import tree
 
 pytestmark = [pytest.mark.ci, pytest.mark.xdist_group("site")]
@@ -16,7 +17,9 @@ pytestmark = [pytest.mark.ci, pytest.mark.xdist_group("site")]
 @pytest.fixture(name="site", scope="module")
 def site_fixture(tmp_path_factory):
     directory = tmp_path_factory.mktemp("site")
-    subprocess.run([os.path.join(tree.SRC, "packaging/site/build"), directory], check=True)
+    tarball = tmp_path_factory.mktemp("source") / "quorate-1.2.3.tar.xz"
+    tarball.touch()
+    subprocess.run([os.path.join(tree.SRC, "packaging/site/build"), directory, tarball], check=True)
     return directory
 
 
@@ -33,6 +36,15 @@ def test_sidebar_and_search_have_every_document_and_manual(site):
     indexed = json.loads((site / "search/search_index.json").read_bytes())["docs"]
     assert not wanted - set(re.findall(r'href="(.*?)"', sidebar))
     assert not wanted - {entry["location"] for entry in indexed}
+
+
+def test_front_page_offers_the_source_and_installs_from_the_repository(site):
+    text = pages(site)[site / "index.html"]
+    assert 'href="quorate-1.2.3.tar.xz"' in text and 'href="#quick-start">packages' in text
+    add_repository, on_arbiter, on_node = front_page_commands(site, "http://host")
+    assert add_repository.strip() == "URL=http://host\n" + blocks("docs/howto/install.md")["sh", "repository"].strip()
+    assert on_arbiter.startswith("sudo apt install quorate-arbiter\n")
+    assert on_node.startswith("sudo apt install quorate-device\n")
 
 
 def test_manuals_keep_all_their_sections(site):

@@ -13,7 +13,7 @@ import time
 import pytest
 
 from build_info import SRC
-from lab.guides import blocks
+from lab.guides import blocks, front_page_commands
 from lab.inbox import Inbox
 from lab.pacemaker import PLAIN
 from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, debians_left, holds, reboot, wait_three_votes
@@ -74,7 +74,11 @@ def quick_start(machines):
 def test_release__quick_start_works_with_the_published_files(machines, tmp_path):
     shutil.rmtree(tmp_path / "apt")
     shutil.copytree(RELEASED, tmp_path / "apt")
-    quick_start(machines)
+    add_repository, on_arbiter, on_node = front_page_commands(RELEASED, URL)
+    for machine in machines.values():
+        machine.must(add_repository)
+    codes = re.findall(r"code (\S+)$", follow(machines["arbiter.example"], on_arbiter), re.M)
+    join({("sh", "join"): on_node}, [machines[name] for name in NODES], codes)
 
 
 def test_repository__apt_installs_and_upgrades_from_it(machines, tmp_path):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The named code blocks of the documents, for the tests that follow them to the letter."""
 
+import html
 import pathlib
 import re
 import shlex
@@ -19,6 +20,13 @@ def blocks(page: str) -> dict[tuple[str, str], str]:
     for language, name, body in re.findall(r"^```(\w+) ?(\S*)\n(.*?)^```$", text, re.M | re.S):
         found[language, name] = found.get((language, name), "") + body
     return found
+
+
+def front_page_commands(site: pathlib.Path, url: str) -> list[str]:
+    """The shell blocks of the quick start on a release's front page, as a browser shows them at `url`."""
+    text = (site / "index.html").read_text(encoding="utf-8").replace("ADDRESS_OF_THIS_SITE", url)
+    section = re.search(r'(?s)<h2 id="quick-start">.*?<h2', text)[0]
+    return [html.unescape(block) for block in re.findall(r'(?s)<code class="language-sh">(.*?)</code>', section)]
 
 
 def promotions_script() -> str:
