@@ -19,6 +19,7 @@ nav:
   - docs/troubleshooting.md
   - All documents: docs/README.md
   - Set up:
+      - docs/howto/plan.md
       - docs/howto/install.md
       - docs/howto/proxmox.md
       - docs/howto/pcs.md
