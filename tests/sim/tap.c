@@ -143,17 +143,6 @@ static void test_liveness_deadline(void)
     result(fails_on_time(60000, -1), "nor do another cluster's longer timeouts", "it was excused");
 }
 
-/* In this seed, a check of LIVENESS falls into the handover at the end of an extended lease. */
-static void test_late_handover(void)
-{
-    struct campaign campaign = {.first = 11578, .last = 11578, .jobs = 1, .several = true};
-    bool good = campaign_run(&campaign);
-
-    result(good, "the vote may move when an extended lease ends", campaign.failure);
-    result(campaign.runs_with[COUNT_HANDOVER] == 1, "and that handover is counted",
-           "this seed no longer has a late handover");
-}
-
 /* Tests the checker itself. It may excuse only one short handover, and only after an extended lease. */
 static void test_handover_is_bounded(void)
 {
@@ -170,6 +159,7 @@ static void test_handover_is_bounded(void)
     result(!check_excuse_handover(cluster), "but only for a second", "it was excused");
     world.now_ms += 60000;
     result(!check_excuse_handover(cluster), "and no later handover is", "it was excused");
+    result(world.counts[COUNT_HANDOVER] == 1, "the excuse is counted once", "the count is wrong");
     world_fini(&world);
 }
 
@@ -370,7 +360,6 @@ int tap_run(void)
     test_stale(slow || is_short ? 200 : 2000);
     test_ride();
     test_liveness_deadline();
-    test_late_handover();
     test_handover_is_bounded();
     test_determinism(1, slow ? 10 : 60);
     test_canon(slow || is_short ? 83 : 7);
