@@ -8,6 +8,7 @@
 #include "tests/sim/cluster/check_data.h"
 #include "tests/sim/cluster/device.h"
 #include "tests/sim/cluster/disk.h"
+#include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/node.h"
 
 #define ADMIN_WAIT_MS 60000 /* the administrator lets a wait of this length run out */
@@ -132,6 +133,43 @@ static bool attend_stale(struct node *node)
     return waits;
 }
 
+/* Returns whether some node has told the arbiter of a later ring than this node's. */
+static bool has_older_ring(const struct node *node)
+{
+    for (unsigned i = 0; i < node->cluster->node_count; i++) {
+        if (node->cluster->nodes[i].ledger.ring.seq > node->ring.seq) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Helps a half that is refused as stale because its ring is older than the recorded one, and none of its
+ * current nodes reaches the arbiter (docs/design/safety.md, "Stale nodes", rule 2). Repairs the path of one
+ * such node, which must be enough.
+ */
+static bool attend_older_ring(struct node *node)
+{
+    struct sim_cluster *cluster = node->cluster;
+    node_mask current = node->data.awaited & node->members;
+    struct node *cut_off = NULL;
+
+    if (current == 0 || is_absent(node) || 2 * mask_count(node->members) != mask_count(cluster->config) ||
+        !has_older_ring(node)) {
+        return false;
+    }
+    for (node_mask rest = current; rest != 0; rest &= rest - 1) {
+        cut_off = &cluster->nodes[__builtin_ctz(rest)];
+        if (!node_responds(cut_off) || !is_absent(cut_off)) {
+            return false;
+        }
+    }
+    network_path(cut_off, true, true);
+    node->world->counts[COUNT_OLDER_RING]++;
+    return true;
+}
+
 bool admin_attend(struct sim_cluster *cluster)
 {
     bool waits = false;
@@ -139,7 +177,8 @@ bool admin_attend(struct sim_cluster *cluster)
     for (unsigned i = 0; i < cluster->node_count; i++) {
         struct node *node = &cluster->nodes[i];
 
-        waits = attend_refusal(node) || attend_promise(node) || attend_stale(node) || waits;
+        waits = attend_refusal(node) || attend_promise(node) || attend_stale(node) ||
+                attend_older_ring(node) || waits;
     }
     return waits;
 }

@@ -430,6 +430,7 @@ static void print_counts(const struct campaign *campaign)
         [COUNT_CONFIRMED_OFF] = "a node confirmed to be off",
         [COUNT_RESUMED] = "the only holders back after a restart",
         [COUNT_HANDOVER] = "a late handover excused",
+        [COUNT_OLDER_RING] = "a path repaired for an older ring",
     };
 
     for (unsigned i = 0; i < COUNT_KINDS; i++) {

@@ -579,6 +579,7 @@ enum sim_count {
     COUNT_HANDED_BACK, /* a winner shut down at once, so the previous nodes were current again */
     COUNT_RESUMED,     /* RESUME applied to a restart or a takeover */
     COUNT_HANDOVER,    /* LIVENESS excused a handover at the end of an extended lease */
+    COUNT_OLDER_RING,  /* a half with an older ring needed its current node to reach the arbiter */
     COUNT_KINDS
 };
 
