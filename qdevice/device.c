@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <poll.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -565,9 +564,7 @@ static void on_tick(void *context)
  */
 static void be_prompt(void)
 {
-    /* Ask for the lowest real-time priority, which is below the core's. */
-    struct real_time_params params = {.priority = sched_get_priority_min(SCHED_RR),
-                                      .is_inherited = false,
+    struct real_time_params params = {.is_inherited = false,
                                       .consequence = "on a busy machine the arbiter's vote may be lost"};
 
     real_time_request(&params);

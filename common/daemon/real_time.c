@@ -64,12 +64,12 @@ static void leave_real_time(void)
 }
 #endif
 
-int real_time_set(int priority, bool is_inherited)
+int real_time_set(bool is_inherited)
 {
 #ifdef Q_SANITIZED
     (void)atexit(leave_real_time);
 #endif
-    return set_policy(SCHED_RR, priority, is_inherited);
+    return set_policy(SCHED_RR, sched_get_priority_max(SCHED_RR), is_inherited);
 }
 
 /*
@@ -87,11 +87,12 @@ static int set_highest_ordinary(bool is_inherited)
 
 void real_time_request(const struct real_time_params *params)
 {
-    int error = real_time_set(params->priority, params->is_inherited);
+    int error = real_time_set(params->is_inherited);
+    int priority = sched_get_priority_max(SCHED_RR);
     int ordinary_error;
 
     if (error != 0 && params->may_change_group && move_to_root_group() == 0)
-        error = real_time_set(params->priority, params->is_inherited);
+        error = real_time_set(params->is_inherited);
     if (error == 0)
         return;
     ordinary_error = set_highest_ordinary(params->is_inherited);
@@ -99,10 +100,10 @@ void real_time_request(const struct real_time_params *params)
         log_line(LOG_WARNING,
                  "Real-time priority %d (SCHED_RR) was denied: %s. Running at the highest ordinary priority "
                  "instead; %s",
-                 params->priority, strerror(error), params->consequence);
+                 priority, strerror(error), params->consequence);
     else
         log_line(LOG_WARNING,
                  "Real-time priority %d (SCHED_RR) was denied: %s, and so was the highest ordinary priority: "
                  "%s. Running at ordinary priority; %s",
-                 params->priority, strerror(error), strerror(ordinary_error), params->consequence);
+                 priority, strerror(error), strerror(ordinary_error), params->consequence);
 }

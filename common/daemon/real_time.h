@@ -2,6 +2,10 @@
 /*
  * Gives the calling thread real-time priority (SCHED_RR). If the system refuses, it uses the highest priority
  * that is allowed. Call it once, at startup.
+ *
+ * Every caller gets the highest real-time priority, and so takes turns with upstream's corosync. That core
+ * can spin while it waits for the device's vote (docs/spec/defects.md, "The upstream core"). On a single CPU,
+ * a device with a lower real-time priority would not run at all.
  */
 #ifndef QUORATE_COMMON_DAEMON_REAL_TIME_H
 #define QUORATE_COMMON_DAEMON_REAL_TIME_H
@@ -9,7 +13,6 @@
 #include <stdbool.h>
 
 struct real_time_params {
-    int priority; /* the SCHED_RR priority */
     /* New threads and child processes inherit the priority. Otherwise they start with ordinary priority. */
     bool is_inherited;
     /* If real time is denied, retry in the root control group: other groups may not permit it. */
@@ -22,7 +25,7 @@ struct real_time_params {
 void real_time_request(const struct real_time_params *params);
 
 /* Switches to real-time scheduling without logging anything. Returns 0, or an errno value. */
-int real_time_set(int priority, bool is_inherited);
+int real_time_set(bool is_inherited);
 
 /* Moves the process into the root control group. Logs a warning if that fails. */
 void real_time_move_to_root_group(void);

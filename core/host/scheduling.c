@@ -2,7 +2,6 @@
 #include "core/host/scheduling.h"
 
 #include <errno.h>
-#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -37,8 +36,7 @@ static void set_nice(const char *priority)
 
 void scheduling_apply(const struct core_system *settings)
 {
-    struct real_time_params params = {.priority = sched_get_priority_max(SCHED_RR),
-                                      .is_inherited = true, /* libknet's threads need it too */
+    struct real_time_params params = {.is_inherited = true, /* libknet's threads need it too */
                                       .may_change_group = settings->move_to_root_cgroup == CORE_CGROUP_AUTO,
                                       .consequence = "on a busy machine tokens may come late"};
 

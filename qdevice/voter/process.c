@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -289,7 +288,7 @@ static void outlive_agent(struct process *process)
 /* Raises the priority and locks the memory, so that load cannot delay a NO. Failures are ignored. */
 static void be_prompt(void)
 {
-    if (real_time_set(sched_get_priority_min(SCHED_RR), false) != 0)
+    if (real_time_set(false) != 0)
         (void)setpriority(PRIO_PROCESS, 0, PRIO_MIN);
     (void)mlockall(MCL_CURRENT | MCL_FUTURE);
 }

@@ -77,7 +77,7 @@ TEST(log_reports_that_both_real_time_and_nice_priority_were_denied)
     assert_null(strstr(text, "instead"));
 }
 
-static const struct real_time_params params = {.priority = 1, .consequence = "it will be late"};
+static const struct real_time_params params = {.consequence = "it will be late"};
 
 /* Runs `is_good` in a child of this process, and exits with status 2 if it returns false. */
 static void check_child(bool (*is_good)(void))
@@ -120,7 +120,7 @@ TEST(denied_real_time_falls_back_to_the_highest_nice_priority)
 
 static void ask_with_all_rights(void)
 {
-    if (real_time_set(1, false) != 0)
+    if (real_time_set(false) != 0)
         _exit(IMPOSSIBLE);
     real_time_request(&params);
     if ((sched_getscheduler(0) & ~SCHED_RESET_ON_FORK) != SCHED_RR)
@@ -149,7 +149,7 @@ static void exit_with_policy(void)
 static void exit_from_real_time(void)
 {
     atexit(exit_with_policy); /* registered early, as the leak check is */
-    if (real_time_set(1, false) != 0)
+    if (real_time_set(false) != 0)
         _exit(IMPOSSIBLE);
     exit(0);
 }

@@ -7,9 +7,19 @@ import signal
 import pytest
 
 from lab.our_device import helper, leases_ended, our_cluster, wait_cast
-from lab.wait import pause_ms
+from lab.wait import now_ns, pause_ms, wait_for
 
 from .. import ANY_CORE
+
+_READ_CMAP_FOR_EVER = """
+import ctypes, time
+cmap, handle, value = ctypes.CDLL("libcmap.so.4"), ctypes.c_uint64(), ctypes.c_uint32()
+assert cmap.cmap_initialize(ctypes.byref(handle)) == 1
+print("connected", flush=True)
+while True:
+    cmap.cmap_get_uint32(handle, b"totem.version", ctypes.byref(value))
+    time.sleep(0.001)
+"""
 
 
 @pytest.mark.mixes(*ANY_CORE)
@@ -45,3 +55,28 @@ def test_device_rides_out_stalls(lab):
         pause_ms(100)
     assert helper(node, "qdevice-voter") == voter, "the voter"
     assert leases_ended(node) == 0, "leases that ended"
+
+
+@pytest.mark.busy
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "role, nodes",
+    [pytest.param("winner", 2, marks=pytest.mark.ci), ("loser", 2), ("isolated", 2), ("winner", 4), ("isolated", 4)],
+)
+def test_device_one_cpu__votes_beside_a_spinning_core(lab, role, nodes):
+    """A client's request makes upstream's core spin until the device has voted for the new ring."""
+    _, cluster = our_cluster(lab, nodes=nodes)
+    ids = list(cluster.nodes)
+    winners, losers = ids[: nodes // 2], ids[nodes // 2 :]
+    node = cluster.nodes[winners[0] if role == "winner" else losers[0]]
+    client = node.host.start(["/usr/bin/python3", "-c", _READ_CMAP_FOR_EVER])
+    wait_for("the client", lambda: "connected" in client.text(), 30)
+    cluster.wait_votes(dict.fromkeys(ids, "ACK"))
+    for pid in (node.corosync.pid, node.device.pid, helper(node, "qdevice-voter")):
+        os.sched_setaffinity(pid, {min(os.sched_getaffinity(0))})
+    start = now_ns()
+    if role == "isolated":
+        cluster.block_arbiter(node.id)
+    cluster.partition(winners, losers)
+    cluster.wait_quorate(winners, not_quorate=losers, deadline_s=25)
+    cluster.check_quorate_since(winners, start)
