@@ -19,10 +19,11 @@ AM_LDFLAGS = $(Q_LDFLAGS)
 
 # The compiler writes down which headers an object was made from. (Automake's own way starts three processes for each object at configure.)
 AM_CPPFLAGS += -MMD -MP
-# Other builds are below build*/ and static/, and upstream/ and guest/ hold unpacked packages.
--include $(shell find . \( -path './build*' -o -path './static/*' -o -path ./upstream -o -path ./guest \) -type d -prune -o -name '*.d' -type f -print)
+# Look only beside our own objects: other builds, such as distcheck's, may be below this one.
+DEPENDENCY_FILES = $(wildcard $(addsuffix *.d,$(sort $(dir $(SOURCES) $(PATCHED_COPIES)))))
+-include $(DEPENDENCY_FILES)
 clean-local:
-	find . -name '*.d' -type f ! -path './build*' ! -path './upstream/*' ! -path './guest/*' -delete
+	rm -f $(DEPENDENCY_FILES)
 	rm -rf pycache
 
 # Optimising the tests' own code takes far longer than running it.

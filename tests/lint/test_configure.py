@@ -45,3 +45,17 @@ def test_plain_configure_keeps_system_paths_and_git_ignores_its_products(tmp_pat
     assert paths == ["/usr/local/bin", "/etc", "/var", "/run"]
     built = expand(tmp_path, "$(PROGRAMS) $(check_PROGRAMS) $(EXTRA_PROGRAMS) $(CLEANFILES) pycache/file")
     tree.assert_none([f"{path} is missing from .gitignore" for path in built if not is_ignored(path)])
+
+
+@pytest.mark.ci
+def test_nested_builds_are_left_alone(tmp_path):
+    """A distcheck that failed or was interrupted leaves a whole build behind, below the outer one."""
+    subprocess.run([SRC / "configure", "-q"], cwd=tmp_path, check=True)
+    own = {"qnetd/main.d", ".patched/qnetd/logic/lease.mutable.d"}
+    others = {f"{top}/qnetd/main.d" for top in ("quorate-0.1.0/_build/sub", "static/arm64", "build-asan", "debug")}
+    for name in own | others:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+    assert set(expand(tmp_path, "$(filter %.d,$(MAKEFILE_LIST))")) == own
+    subprocess.run(["make", "-s", "clean"], cwd=tmp_path, check=True)
+    assert {str(path.relative_to(tmp_path)) for path in tmp_path.rglob("*.d")} == others
