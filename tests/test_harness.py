@@ -7,12 +7,15 @@ import shutil
 import subprocess
 import sys
 import time
+import types
 
 import pytest
 
 from build_info import SRC
 from lab import stalls
+from lab.our_device import split_brain_ms
 from lab.wait import Failure, wait_for
+from lab.watch import Watch, overlaps
 from test_programs import check_tap
 
 _PLANTED = SRC / "tests/integration/planted.py"
@@ -139,3 +142,30 @@ def test_tap_output_and_exit_status_decide_the_outcome(output, status, outcome):
     except (pytest.skip.Exception, pytest.fail.Exception) as exception:
         found = type(exception)
     assert found == (outcome and outcome.Exception)
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("winners, losers", [("1", "2"), ("1,2", "3,4")])
+@pytest.mark.parametrize(
+    "ring_ms, quorum_ms, expected_ms",
+    [
+        pytest.param(96, 97, 0, id="core_is_one_time_slice_late"),
+        pytest.param(400, 401, 401, id="core_is_much_later"),
+        pytest.param(0, 97, 97, id="vote_is_late"),
+        pytest.param(96, 160, 160, id="both_are_late"),
+    ],
+)
+def test_only_a_late_core_excuses_an_overlap(tmp_path, winners, losers, ring_ms, quorum_ms, expected_ms):
+    """The losers form their ring, and then give up quorum, that long after the winners have become quorate alone."""
+    watches = []
+    for half, quorate, ring_at, quorum_at in ((winners, 1, 0, 0), (losers, 0, ring_ms, quorum_ms)):
+        log = tmp_path / half
+        log.write_text(
+            f"1 ring id=1.1 nodes={winners},{losers}\n"
+            f"1 quorum quorate=1 members={winners},{losers}\n"
+            f"{(1000 + ring_at) * 10**6} ring id=1.2 nodes={half}\n"
+            f"{(1000 + quorum_at) * 10**6} quorum quorate={quorate} members={half}\n"
+        )
+        watches += [Watch(int(node), log).update() for node in half.split(",")]
+    lab = types.SimpleNamespace(contradictions=lambda **which: overlaps(watches, 2 * 10**9, **which))
+    assert split_brain_ms(lab) == expected_ms

@@ -10,7 +10,7 @@ from typing import Any
 
 from .arbiter import Arbiter
 from .bad_line import BadLine
-from .cluster import Cluster, Lab, Node
+from .cluster import TOLERANCE_MS, Cluster, Lab, Node
 from .wait import Failure, check, now_ns, poll_pause, wait_for
 from .watch import quorate_ms
 
@@ -66,10 +66,25 @@ def split(cluster: Cluster, holder: int, other: int) -> int:
     return start
 
 
+def split_brain_ms(lab: Lab) -> float:
+    """Returns the longest time for which two nodes were quorate apart, or 0 if the busy machine explains all of it.
+
+    All scenarios share the processors, so one core may notice a partition a time slice (100 ms) later than another.
+    Until then it counts every node, whatever the arbiter does ("Detection" in docs/design/safety.md). That may last for
+    TOLERANCE_MS, and anything else only for NOISE_MS. The scenario's report shows the full time.
+    """
+    worst_ms = max((overlap.ms for overlap in lab.contradictions(relapses=False)), default=0)
+    if worst_ms > TOLERANCE_MS:
+        return worst_ms
+    if any(overlap.ms > NOISE_MS for overlap in lab.contradictions(relapses=False, whole=False)):
+        return worst_ms
+    return 0
+
+
 def check_no_overlap(lab: Lab) -> None:
     """Check that two nodes never believed in quorum apart, frozen beliefs included."""
-    worst_ms = lab.worst_ms()
-    check(worst_ms <= NOISE_MS, f"both quorate apart for {worst_ms:.0f} ms")
+    worst_ms = split_brain_ms(lab)
+    check(worst_ms == 0, f"both quorate apart for {worst_ms:.0f} ms")
 
 
 def lost_after_ms(cluster: Cluster, node_id: int, start_ns: int) -> float:

@@ -21,7 +21,7 @@ from typing import Any
 
 from . import certs
 from .cluster import Cluster, Lab, Node
-from .our_device import NOISE_MS, wait_agreed, wait_extended, without_arbiter
+from .our_device import split_brain_ms, wait_agreed, wait_extended, without_arbiter
 from .wait import Failure, now_ns, pause_ms, wait_for
 from .watch import quorate_ms
 
@@ -283,8 +283,7 @@ def _death_in_silence(lab: Lab, seconds: float, late_ms: float) -> Result:
 
 def _split_brain(lab: Lab, seconds: float) -> Result:
     pause_ms(seconds * 1000)
-    worst_ms = lab.worst_ms()
-    return Result(worst_ms / 1000 if worst_ms > NOISE_MS else 0)
+    return Result(split_brain_ms(lab) / 1000)
 
 
 def _cut_off(lab: Lab, late_ms: float) -> Result:

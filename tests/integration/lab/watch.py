@@ -153,11 +153,16 @@ def _phases(watch: Watch, until_ns: int) -> Iterator[tuple[int, int, Belief, fro
             yield at, end, belief, ring
 
 
-def overlaps(watches: Sequence[Watch], until_ns: int, frozen: bool = True, relapses: bool = True) -> list[Overlap]:
+def overlaps(
+    watches: Sequence[Watch], until_ns: int, frozen: bool = True, relapses: bool = True, whole: bool = True
+) -> list[Overlap]:
     """Every period in which two nodes contradicted each other, as `Overlap`s joined where they touch. Without `frozen`,
-    only beliefs whose ring is the node's current one count; without `relapses`, relapses do not."""
+    only beliefs whose ring is the node's current one count; without `relapses`, relapses do not. Without `whole`,
+    a node does not count while its core still takes the cluster for whole."""
 
     def counts(belief, ring):
+        if not whole and belief.members == ring and len(ring) == len(watches):
+            return False
         return belief.quorate and (frozen or belief.members == ring) and (relapses or not belief.relapse)
 
     quorate = {watch: [phase for phase in _phases(watch, until_ns) if counts(*phase[2:])] for watch in watches}
