@@ -25,6 +25,7 @@
 #define VOTER_END_MS 1000
 
 static void step(void *context, struct agent_event *event);
+static void report_host(struct device *device);
 
 /* ---- the voter ---- */
 
@@ -64,7 +65,7 @@ static void follow_up(struct device *device, enum agent_event_type type, uint64_
 {
     struct device_follow_up *next = &device->follow_ups[device->follow_up_count];
 
-    assert(device->follow_up_count < DEVICE_FOLLOW_UPS_MAX); /* a step begins one connection at most */
+    assert(device->follow_up_count < DEVICE_FOLLOW_UPS_MAX); /* a step begins one attempt at most */
     device->follow_up_count++;
     next->type = type;
     next->conn = conn;
@@ -92,10 +93,19 @@ static void start_tls(struct device *device, uint64_t conn)
 
     if (device->credentials == NULL)
         device->credentials = credentials_open(device->settings, &device->files, &why);
-    if (device->credentials != NULL)
-        arbiter_link_start_tls(&device->link, device->credentials);
-    else
+    if (device->credentials == NULL) {
+        arbiter_link_close(&device->link, conn, false);
         follow_up(device, AGENT_EV_DISCONNECTED, conn, OBSTACLE_NO_CERTIFICATE, why.text);
+        return;
+    }
+    arbiter_link_start_tls(&device->link, device->credentials);
+}
+
+static void adopt(struct device *device, uint64_t conn)
+{
+    arbiter_link_adopt(&device->link, conn);
+    device->hosts_arbiter = tcp_peer_is_local(device->link.stream.fd);
+    report_host(device);
 }
 
 static void note(const struct agent_action *action, const char *text)
@@ -114,13 +124,18 @@ static void carry_out(struct device *device, const struct agent_action *action)
 
     switch (action->type) {
     case AGENT_ACT_RESOLVE:
-        if (arbiter_link_resolve(&device->link, action->conn, device->config.host_list[action->host],
-                                 device->config.port, device->config.force_ip_version, &why) != Q_OK)
+        if (arbiter_link_resolve(&device->link, action->conn, action->host,
+                                 device->config.host_list[action->host], device->config.force_ip_version,
+                                 &why) != Q_OK)
             follow_up(device, AGENT_EV_RESOLVED, action->conn, OBSTACLE_NAME, why.text);
         return;
     case AGENT_ACT_CONNECT:
-        if (arbiter_link_connect(&device->link, action->conn, action->address, &why) != Q_OK)
+        if (arbiter_link_connect(&device->link, action->conn, actions_text(&device->actions, action->data),
+                                 device->config.port, &why) != Q_OK)
             follow_up(device, AGENT_EV_DISCONNECTED, action->conn, OBSTACLE_NETWORK, why.text);
+        return;
+    case AGENT_ACT_ADOPT:
+        adopt(device, action->conn);
         return;
     case AGENT_ACT_START_TLS:
         start_tls(device, action->conn);
@@ -131,7 +146,7 @@ static void carry_out(struct device *device, const struct agent_action *action)
             follow_up(device, AGENT_EV_DISCONNECTED, action->conn, OBSTACLE_UNKNOWN, why.text);
         return;
     case AGENT_ACT_CLOSE:
-        arbiter_link_close(&device->link, action->clean_shutdown);
+        arbiter_link_close(&device->link, action->conn, action->clean_shutdown);
         return;
     case AGENT_ACT_CAST:
         cast(device, action);
@@ -257,9 +272,11 @@ static void step(void *context, struct agent_event *event)
     while (device->follow_up_count > 0) {
         struct device_follow_up next = device->follow_ups[0];
         struct agent_event late = {.type = next.type, .conn = next.conn};
+        struct agent_lookup failed = {0};
 
         if (next.type == AGENT_EV_RESOLVED) {
-            late.u.resolved.text = next.text;
+            snprintf(failed.text, sizeof(failed.text), "%.127s", next.text);
+            late.u.resolved = &failed;
         } else {
             late.u.disconnected.text = next.text;
             late.u.disconnected.obstacle = next.obstacle;
@@ -340,11 +357,8 @@ static void on_link_event(void *context, struct agent_event *event)
 {
     struct device *device = context;
 
-    if (event->type == AGENT_EV_CONNECTED) {
+    if (event->type == AGENT_EV_CONNECTED)
         event->u.connected.has_certificate = credentials_exist(device->settings);
-        device->hosts_arbiter = tcp_peer_is_local(device->link.stream.fd);
-        report_host(device);
-    }
     step(device, event);
 }
 
@@ -359,7 +373,7 @@ static bool is_other_child(void *context, pid_t pid)
 {
     const struct device *device = context;
 
-    return voter_watch_is_voter(&device->voter, pid) || pid == device->link.resolver.pid ||
+    return voter_watch_is_voter(&device->voter, pid) || arbiter_link_is_resolver(&device->link, pid) ||
            pid == device->group.pid || pid == device->prober.pid;
 }
 
@@ -656,8 +670,7 @@ static void stop(struct device *device)
     struct pid_lock_trace directory;
 
     control_server_free(device->control);
-    if (device->link.loop != NULL)
-        arbiter_link_close(&device->link, false);
+    arbiter_link_fini(&device->link);
     group_leave(&device->group);
     /* Do not unregister from a hung core, which would never answer. */
     core_free(device->core, !device->voter.supervisor.core_hung);

@@ -16,6 +16,8 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/link.c \
 	qdevice/logic/node_keys.c \
 	qdevice/logic/presence.c \
+	qdevice/logic/problem.c \
+	qdevice/logic/rounds.c \
 	qdevice/logic/store.c \
 	qdevice/logic/supervisor.c \
 	qdevice/logic/timing.c \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The port and the paths that upstream and Proxmox VE have chosen, and that our programs must use too. */
+/* The values that upstream, Proxmox VE or a standard have chosen, and that our programs use too. */
 #ifndef QUORATE_COMMON_BASE_WELL_KNOWN_H
 #define QUORATE_COMMON_BASE_WELL_KNOWN_H
 
@@ -11,5 +11,8 @@
 #define PROXMOX_FILE PROXMOX "/corosync.conf" /* Proxmox copies it to COROSYNC_CONF on every node */
 #define PROXMOX_JOB_STATES "/var/lib/pve-manager/pve-replication-state.json"
 #define PROXMOX_LOCKS PROXMOX "/priv/lock"
+
+/* The time between connection attempts at a host's addresses (RFC 8305, section 5). */
+#define CONNECTION_ATTEMPT_DELAY_MS 250
 
 #endif

@@ -1,11 +1,36 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/os/tcp.h"
 
+#include <errno.h>
 #include <ifaddrs.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
+
+int tcp_connect(const struct addrinfo *to, int *fd)
+{
+    int error;
+
+    *fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (*fd < 0)
+        return errno;
+    if (connect(*fd, to->ai_addr, to->ai_addrlen) == 0 || errno == EINPROGRESS)
+        return 0;
+    error = errno;
+    close(*fd);
+    *fd = -1;
+    return error;
+}
+
+int tcp_connect_error(int fd)
+{
+    int error = 0;
+    socklen_t size = sizeof(error);
+
+    return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno;
+}
 
 void tcp_be_prompt(int fd)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qdevice/link/arbiter_link.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -18,6 +19,18 @@
 #define STEPS_PER_TURN 64
 
 static int32_t on_ready(int32_t fd, int32_t revents, void *data);
+
+static void close_connection(struct arbiter_link *link, bool clean_shutdown)
+{
+    if (link->state == ARBITER_LINK_NONE)
+        return;
+    qb_loop_poll_del(link->loop, link->stream.fd);
+    message_stream_close(&link->stream, clean_shutdown);
+    message_stream_fini(&link->stream);
+    tls_credentials_unref(link->credentials);
+    link->credentials = NULL;
+    link->state = ARBITER_LINK_NONE;
+}
 
 /* ---- events ---- */
 
@@ -43,7 +56,7 @@ static void lost(struct arbiter_link *link, enum obstacle obstacle, const char *
     snprintf(copy, sizeof(copy), "%s", text);
     event.u.disconnected.text = copy;
     event.u.disconnected.obstacle = obstacle;
-    arbiter_link_close(link, false);
+    close_connection(link, false);
     tell(link, &event);
 }
 
@@ -73,7 +86,6 @@ static int32_t wanted_events(const struct arbiter_link *link)
     switch (link->state) {
     case ARBITER_LINK_NONE:
         return 0;
-    case ARBITER_LINK_CONNECTING:
     case ARBITER_LINK_TLS_DUE:
         return POLLOUT;
     case ARBITER_LINK_HANDSHAKE:
@@ -123,24 +135,6 @@ static void read_messages(struct arbiter_link *link)
     link->has_input = err == Q_ERR_BUSY;
     if (err != Q_ERR_AGAIN && err != Q_ERR_BUSY)
         lost_stream(link, err);
-}
-
-static void on_connected(struct arbiter_link *link)
-{
-    socklen_t size = sizeof(int);
-    int failure = 0;
-
-    if (getsockopt(link->stream.fd, SOL_SOCKET, SO_ERROR, &failure, &size) != 0)
-        failure = errno;
-    if (failure != 0) {
-        char text[AGENT_TEXT_SIZE];
-
-        snprintf(text, sizeof(text), "%s: %s", link->peer, strerror(failure));
-        lost(link, obstacle_of_errno(failure), text);
-        return;
-    }
-    link->state = ARBITER_LINK_OPEN;
-    tell_simply(link, AGENT_EV_CONNECTED);
 }
 
 /* Warns if the arbiter's certificate is not valid yet, but only once: a refused device keeps reconnecting. */
@@ -205,9 +199,6 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
     switch (link->state) {
     case ARBITER_LINK_NONE:
         return 0;
-    case ARBITER_LINK_CONNECTING:
-        on_connected(link);
-        break;
     case ARBITER_LINK_TLS_DUE:
         begin_handshake(link);
         break;
@@ -229,18 +220,55 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
     return 0;
 }
 
+/* ---- attempts ---- */
+
+/* Returns the attempt with this number, or NULL. The number 0 finds a free slot. */
+static struct arbiter_attempt *find_attempt(struct arbiter_link *link, uint64_t conn)
+{
+    for (size_t i = 0; i < AGENT_ATTEMPTS_MAX; i++) {
+        if (link->attempts[i].conn == conn)
+            return &link->attempts[i];
+    }
+    return NULL;
+}
+
+static void close_attempt(struct arbiter_attempt *attempt)
+{
+    if (attempt == NULL || attempt->conn == 0)
+        return;
+    qb_loop_poll_del(attempt->link->loop, attempt->fd);
+    close(attempt->fd);
+    attempt->conn = 0;
+}
+
+static int32_t on_attempt_ready(int32_t fd, int32_t revents, void *data)
+{
+    struct arbiter_attempt *attempt = data;
+    struct arbiter_link *link = attempt->link;
+    struct agent_event event = {.type = AGENT_EV_CONNECTED, .conn = attempt->conn};
+    int error = tcp_connect_error(fd);
+    char text[AGENT_TEXT_SIZE];
+
+    (void)revents;
+    if (error != 0) {
+        snprintf(text, sizeof(text), "%s: %s", attempt->peer, strerror(error));
+        event.type = AGENT_EV_DISCONNECTED;
+        event.u.disconnected.text = text;
+        event.u.disconnected.obstacle = obstacle_of_errno(error);
+        close_attempt(attempt);
+    }
+    link->on_event(link->context, &event);
+    return 0;
+}
+
 /* ---- actions ---- */
 
-static void on_answer(void *context, const struct resolver_answer *answer)
+static void on_answer(void *context, uint64_t conn, const struct agent_lookup *answer)
 {
     struct arbiter_link *link = context;
-    struct agent_event event = {.type = AGENT_EV_RESOLVED};
+    struct agent_event event = {.type = AGENT_EV_RESOLVED, .conn = conn, .u.resolved = answer};
 
-    if (answer->count > 0)
-        link->addresses = *answer; /* the agent falls back on these if a later lookup fails */
-    event.u.resolved.address_count = answer->count;
-    event.u.resolved.text = answer->text;
-    tell(link, &event);
+    link->on_event(link->context, &event);
 }
 
 void arbiter_link_init(struct arbiter_link *link, qb_loop_t *loop, const struct message_stream_limits *limits,
@@ -251,54 +279,61 @@ void arbiter_link_init(struct arbiter_link *link, qb_loop_t *loop, const struct 
     link->limits = *limits;
     link->on_event = on_event;
     link->context = context;
-    resolver_init(&link->resolver, loop, on_answer, link);
+    for (size_t i = 0; i < AGENT_HOSTS_MAX; i++)
+        resolver_init(&link->resolvers[i], loop, on_answer, link);
 }
 
-enum q_err arbiter_link_resolve(struct arbiter_link *link, uint64_t conn, const char *host, uint16_t port,
+enum q_err arbiter_link_resolve(struct arbiter_link *link, uint64_t conn, size_t host, const char *name,
                                 int ip_version, struct q_failure *why)
 {
-    link->conn = conn;
-    if (resolver_ask(&link->resolver, host, port, ip_version) == Q_OK)
+    if (resolver_ask(&link->resolvers[host], conn, name, ip_version) == Q_OK)
         return Q_OK;
     return q_fail(why, Q_ERR_IO, "the lookup cannot be started: %s", strerror(errno));
 }
 
-static void name_peer(struct arbiter_link *link, const struct sockaddr_storage *address, socklen_t size)
-{
-    char host[48], service[8];
-
-    if (getnameinfo((const struct sockaddr *)address, size, host, sizeof(host), service, sizeof(service),
-                    NI_NUMERICHOST | NI_NUMERICSERV) != 0)
-        snprintf(link->peer, sizeof(link->peer), "unknown address");
-    else
-        snprintf(link->peer, sizeof(link->peer), strchr(host, ':') != NULL ? "[%s]:%s" : "%s:%s", host,
-                 service);
-}
-
-enum q_err arbiter_link_connect(struct arbiter_link *link, uint64_t conn, uint32_t address,
+enum q_err arbiter_link_connect(struct arbiter_link *link, uint64_t conn, const char *address, uint16_t port,
                                 struct q_failure *why)
 {
-    const struct sockaddr_storage *to = &link->addresses.addresses[address];
-    socklen_t to_size = to->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
-    int fd;
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV}, *to;
+    struct arbiter_attempt *attempt = find_attempt(link, 0);
+    char service[8];
+    int error;
 
-    arbiter_link_close(link, false);
-    link->conn = conn;
-    name_peer(link, to, to_size);
-    fd = socket(to->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0 || (connect(fd, (const struct sockaddr *)to, to_size) != 0 && errno != EINPROGRESS) ||
-        qb_loop_poll_add(link->loop, QB_LOOP_HIGH, fd, POLLOUT, link, on_ready) != 0) {
-        (void)q_fail(why, Q_ERR_IO, "%s: %s", link->peer, strerror(errno));
-        if (fd >= 0)
-            close(fd);
-        return Q_ERR_IO;
+    assert(attempt != NULL);
+    snprintf(service, sizeof(service), "%u", port);
+    snprintf(attempt->peer, sizeof(attempt->peer), strchr(address, ':') != NULL ? "[%s]:%s" : "%s:%s",
+             address, service);
+    error = getaddrinfo(address, service, &hints, &to);
+    if (error != 0)
+        return q_fail(why, Q_ERR_IO, "%s: %s", attempt->peer, gai_strerror(error));
+    error = tcp_connect(to, &attempt->fd);
+    freeaddrinfo(to);
+    if (error != 0)
+        return q_fail(why, Q_ERR_IO, "%s: %s", attempt->peer, strerror(error));
+    error = -qb_loop_poll_add(link->loop, QB_LOOP_HIGH, attempt->fd, POLLOUT, attempt, on_attempt_ready);
+    if (error != 0) {
+        close(attempt->fd);
+        return q_fail(why, Q_ERR_IO, "%s: %s", attempt->peer, strerror(error));
     }
-    tcp_be_prompt(fd);
-    message_stream_init(&link->stream, fd, &link->limits);
-    link->state = ARBITER_LINK_CONNECTING;
-    link->has_input = false;
-    link->events = POLLOUT;
+    tcp_be_prompt(attempt->fd);
+    attempt->link = link;
+    attempt->conn = conn;
     return Q_OK;
+}
+
+void arbiter_link_adopt(struct arbiter_link *link, uint64_t conn)
+{
+    struct arbiter_attempt *attempt = find_attempt(link, conn);
+
+    assert(attempt != NULL && link->state == ARBITER_LINK_NONE);
+    attempt->conn = 0;
+    link->conn = conn;
+    memcpy(link->peer, attempt->peer, sizeof(link->peer));
+    message_stream_init(&link->stream, attempt->fd, &link->limits);
+    link->state = ARBITER_LINK_OPEN;
+    link->has_input = false;
+    link->events = 0; /* so that watch() replaces the attempt's handler */
+    watch(link);
 }
 
 void arbiter_link_start_tls(struct arbiter_link *link, struct tls_credentials *credentials)
@@ -326,22 +361,37 @@ enum q_err arbiter_link_send(struct arbiter_link *link, const uint8_t *bytes, si
     (void)q_fail(why, err, "%s",
                  err == Q_ERR_LIMIT ? "it does not read our messages"
                                     : tls_channel_error(&link->stream.channel));
-    arbiter_link_close(link, false);
+    close_connection(link, false);
     return err;
 }
 
-void arbiter_link_close(struct arbiter_link *link, bool clean_shutdown)
+void arbiter_link_close(struct arbiter_link *link, uint64_t conn, bool clean_shutdown)
 {
-    resolver_cancel(&link->resolver);
-    if (link->state == ARBITER_LINK_NONE)
-        return;
-    qb_loop_poll_del(link->loop, link->stream.fd);
-    message_stream_close(&link->stream, clean_shutdown);
-    message_stream_fini(&link->stream);
-    tls_credentials_unref(link->credentials);
-    link->credentials = NULL;
-    link->state = ARBITER_LINK_NONE;
-    link->peer[0] = '\0';
+    for (size_t i = 0; i < AGENT_HOSTS_MAX; i++) {
+        if (link->resolvers[i].conn == conn)
+            resolver_cancel(&link->resolvers[i]);
+    }
+    close_attempt(find_attempt(link, conn));
+    if (link->conn == conn)
+        close_connection(link, clean_shutdown);
+}
+
+void arbiter_link_fini(struct arbiter_link *link)
+{
+    for (size_t i = 0; i < AGENT_HOSTS_MAX; i++)
+        resolver_cancel(&link->resolvers[i]);
+    for (size_t i = 0; i < AGENT_ATTEMPTS_MAX; i++)
+        close_attempt(&link->attempts[i]);
+    close_connection(link, false);
+}
+
+bool arbiter_link_is_resolver(const struct arbiter_link *link, pid_t pid)
+{
+    for (size_t i = 0; i < AGENT_HOSTS_MAX; i++) {
+        if (link->resolvers[i].pid == pid)
+            return true;
+    }
+    return false;
 }
 
 const char *arbiter_link_peer(const struct arbiter_link *link)

@@ -13,40 +13,42 @@
 #include "qdevice/helper.h"
 
 void resolver_init(struct resolver *resolver, qb_loop_t *loop,
-                   void (*on_answer)(void *context, const struct resolver_answer *answer), void *context)
+                   void (*on_answer)(void *context, uint64_t conn, const struct agent_lookup *answer),
+                   void *context)
 {
     *resolver = (struct resolver){.loop = loop, .fd = -1, .on_answer = on_answer, .context = context};
 }
 
 /* Calls getaddrinfo() with these flags. This can block, unless they include AI_NUMERICHOST. */
-static void look_up(const char *host, uint16_t port, int ip_version, int flags,
-                    struct resolver_answer *answer)
+static void look_up(const char *host, int ip_version, int flags, struct agent_lookup *answer)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = flags};
     struct addrinfo *list = NULL;
-    char service[8];
     int failure;
 
     if (ip_version == 4)
         hints.ai_family = AF_INET;
     else if (ip_version == 6)
         hints.ai_family = AF_INET6;
-    snprintf(service, sizeof(service), "%u", port);
-    failure = getaddrinfo(host, service, &hints, &list);
+    failure = getaddrinfo(host, NULL, &hints, &list);
     if ((flags & AI_ADDRCONFIG) != 0 &&
         (failure == EAI_NONAME || failure == EAI_ADDRFAMILY || failure == EAI_NODATA)) {
         hints.ai_flags = 0; /* AI_ADDRCONFIG fails on a host that has only loopback addresses */
-        failure = getaddrinfo(host, service, &hints, &list);
+        failure = getaddrinfo(host, NULL, &hints, &list);
     }
-    if (failure != 0)
+    if (failure != 0) {
         snprintf(answer->text, sizeof(answer->text), "%s",
                  failure == EAI_SYSTEM ? strerror(errno) : gai_strerror(failure));
-    for (struct addrinfo *a = failure == 0 ? list : NULL; a != NULL && answer->count < RESOLVER_ADDRESSES_MAX;
-         a = a->ai_next)
-        if (a->ai_addrlen <= sizeof(answer->addresses[0]))
-            memcpy(&answer->addresses[answer->count++], a->ai_addr, a->ai_addrlen);
-    if (failure == 0)
-        freeaddrinfo(list);
+        return;
+    }
+    for (struct addrinfo *a = list; a != NULL && answer->count < AGENT_ADDRESSES_MAX; a = a->ai_next) {
+        struct agent_address *address = &answer->addresses[answer->count];
+
+        if (getnameinfo(a->ai_addr, a->ai_addrlen, address->text, sizeof(address->text), NULL, 0,
+                        NI_NUMERICHOST) == 0)
+            answer->count++;
+    }
+    freeaddrinfo(list);
 }
 
 static void on_address(void *data)
@@ -54,7 +56,7 @@ static void on_address(void *data)
     struct resolver *resolver = data;
 
     resolver->address_due = false;
-    resolver->on_answer(resolver->context, &resolver->address);
+    resolver->on_answer(resolver->context, resolver->conn, &resolver->address);
 }
 
 void resolver_cancel(struct resolver *resolver)
@@ -75,7 +77,7 @@ void resolver_cancel(struct resolver *resolver)
 static int32_t on_readable(int32_t fd, int32_t revents, void *data)
 {
     struct resolver *resolver = data;
-    static struct resolver_answer answer; /* static, because it is large */
+    static struct agent_lookup answer; /* static, because it is large */
     ssize_t size = read(fd, &answer, sizeof(answer));
 
     (void)revents;
@@ -86,24 +88,25 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *data)
         answer.count = 0;
         snprintf(answer.text, sizeof(answer.text), "the lookup failed");
     }
-    resolver->on_answer(resolver->context, &answer);
+    resolver->on_answer(resolver->context, resolver->conn, &answer);
     return 0;
 }
 
-enum q_err resolver_ask(struct resolver *resolver, const char *host, uint16_t port, int ip_version)
+enum q_err resolver_ask(struct resolver *resolver, uint64_t conn, const char *host, int ip_version)
 {
     resolver_cancel(resolver);
+    resolver->conn = conn;
     resolver->address.count = 0;
-    look_up(host, port, ip_version, AI_NUMERICHOST, &resolver->address);
+    look_up(host, ip_version, AI_NUMERICHOST, &resolver->address);
     if (resolver->address.count > 0) {
         resolver->address_due = qb_loop_job_add(resolver->loop, QB_LOOP_HIGH, resolver, on_address) == 0;
         return resolver->address_due ? Q_OK : Q_ERR_IO;
     }
     resolver->pid = helper_fork(NULL, SOCK_NONBLOCK, &resolver->fd);
     if (resolver->pid == 0) {
-        struct resolver_answer answer = {0};
+        struct agent_lookup answer = {0};
 
-        look_up(host, port, ip_version, AI_ADDRCONFIG, &answer);
+        look_up(host, ip_version, AI_ADDRCONFIG, &answer);
         (void)!write(resolver->fd, &answer, sizeof(answer));
         _exit(0);
     }

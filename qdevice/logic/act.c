@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <stdarg.h>
+#include <string.h>
 
 #include "qdevice/logic/agent_machine.h"
 
@@ -20,17 +21,28 @@ void agent_act_send(struct agent *a, const struct wire_message *message)
     add_action(a, AGENT_ACT_SEND)->data = actions_since(a->out, offset);
 }
 
-void agent_act_resolve(struct agent *a)
+void agent_act_resolve(struct agent *a, uint64_t conn)
 {
-    add_action(a, AGENT_ACT_RESOLVE)->host = a->host;
+    struct agent_action *action = add_action(a, AGENT_ACT_RESOLVE);
+
+    action->conn = conn;
+    action->host = a->host;
 }
 
-void agent_act_connect(struct agent *a)
+void agent_act_connect(struct agent *a, const struct attempt *attempt)
 {
     struct agent_action *action = add_action(a, AGENT_ACT_CONNECT);
+    size_t offset = a->out->data.size;
 
-    action->host = a->host;
-    action->address = a->address;
+    q_buf_append(&a->out->data, attempt->to.address.text, strlen(attempt->to.address.text) + 1);
+    action->conn = attempt->conn;
+    action->host = attempt->to.host;
+    action->data = actions_since(a->out, offset);
+}
+
+void agent_act_adopt(struct agent *a)
+{
+    add_action(a, AGENT_ACT_ADOPT);
 }
 
 void agent_act_start_tls(struct agent *a)
@@ -38,9 +50,12 @@ void agent_act_start_tls(struct agent *a)
     add_action(a, AGENT_ACT_START_TLS);
 }
 
-void agent_act_close(struct agent *a, bool clean_shutdown)
+void agent_act_close(struct agent *a, uint64_t conn, bool clean_shutdown)
 {
-    add_action(a, AGENT_ACT_CLOSE)->clean_shutdown = clean_shutdown;
+    struct agent_action *action = add_action(a, AGENT_ACT_CLOSE);
+
+    action->conn = conn;
+    action->clean_shutdown = clean_shutdown;
 }
 
 void agent_act_cast(struct agent *a, bool poll)

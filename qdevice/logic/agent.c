@@ -14,7 +14,7 @@ struct agent *agent_new(void)
     struct agent *a = q_calloc(1, sizeof(*a));
 
     a->link = AGENT_IDLE;
-    a->idle_until_ms = AGENT_NEVER;
+    a->rounds.next_ms = AGENT_NEVER;
     a->cast = AGENT_CAST_NOTHING;
     a->cast_until_ms = AGENT_NEVER;
     a->undecided_until_ms = AGENT_NEVER;
@@ -121,7 +121,7 @@ static void on_config(struct agent *a, const struct agent_config *config)
         extended_limit(a, 0, "the node list has changed");
     extended_limit(a, config->without_arbiter_s, "quorum.device.net.without_arbiter is 0");
     take_config(a, config);
-    link_forget_refusals(a);
+    rounds_forget_refusals(a);
     election_on_config(a, !a->configured);
     a->configured = true;
     if (other_pace)
@@ -129,10 +129,10 @@ static void on_config(struct agent *a, const struct agent_config *config)
         a->cast_again = true;
     if (other_hosts) {
         a->granted_host = AGENT_HOSTS_MAX; /* the saved indexes refer to the old list of hosts */
-        a->resolved_host = AGENT_HOSTS_MAX;
+        a->host = a->peer.host = 0;
+        rounds_forget_addresses(a);
+        problem_clear(a);
     }
-    if (a->host >= config->host_count)
-        a->host = 0; /* keep the index valid even if link_restart() does nothing */
     heuristics_off = heuristics_off && a->heuristics != WIRE_HEURISTICS_UNDEFINED;
     if (heuristics_off)
         a->heuristics = WIRE_HEURISTICS_UNDEFINED;
@@ -172,7 +172,7 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
     node_set_assign(&a->members, event->u.nodelist.members, event->u.nodelist.member_count);
     a->has_ring = true;
     a->ring = event->u.nodelist.ring_id;
-    link_forget_refusals(a);
+    rounds_forget_refusals(a);
     weight_on_ring(a);
     without_arbiter_on_ring(a, &former);
     node_set_fini(&former);
@@ -243,7 +243,7 @@ static void on_core_lost(struct agent *a, bool ended)
     a->session = 0;
     agent_act_note(a, LOG_WARNING, "lost the connection to corosync; waiting for it");
     vote_on_core_lost(a);
-    if (must_report && !a->shutting_down)
+    if (must_report)
         link_return(a);
 }
 
@@ -263,7 +263,7 @@ static void on_core_hung(struct agent *a, bool hung)
     }
     agent_act_note(a, LOG_NOTICE, "corosync answers again");
     agent_act_resolved(a, CONDITION_COROSYNC_HUNG);
-    if (a->has_ring && !a->shutting_down)
+    if (a->has_ring)
         link_return(a);
 }
 
@@ -297,16 +297,10 @@ static void on_heuristics(struct agent *a, const struct agent_event *event)
 
 /* ---- the step ---- */
 
-static bool is_about_connection(enum agent_event_type type)
-{
-    return type == AGENT_EV_RESOLVED || type == AGENT_EV_CONNECTED || type == AGENT_EV_SECURED ||
-           type == AGENT_EV_MESSAGE || type == AGENT_EV_UNREADABLE || type == AGENT_EV_DISCONNECTED;
-}
-
 static void dispatch(struct agent *a, const struct agent_event *event)
 {
-    if (is_about_connection(event->type) && event->conn != a->conn)
-        return;
+    bool is_about_connection = a->link != AGENT_IDLE && event->conn == a->conn;
+
     switch (event->type) {
     case AGENT_EV_CONFIG:
         on_config(a, event->u.config);
@@ -330,25 +324,28 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         on_core_hung(a, event->u.core_hung.hung);
         return;
     case AGENT_EV_RESOLVED:
-        link_on_resolved(a, event->u.resolved.address_count, event->u.resolved.text);
+        rounds_on_resolved(a, event->conn, event->u.resolved);
         return;
     case AGENT_EV_CONNECTED:
-        a->has_certificate = event->u.connected.has_certificate;
-        link_on_connected(a);
+        rounds_on_connected(a, event->conn, event->u.connected.has_certificate);
         return;
     case AGENT_EV_SECURED:
-        link_on_secured(a);
+        if (is_about_connection)
+            link_on_secured(a);
         return;
     case AGENT_EV_MESSAGE:
-        if (a->link != AGENT_IDLE && a->link != AGENT_RESOLVING)
+        if (is_about_connection)
             conversation_on_message(a, event->u.message.message);
         return;
     case AGENT_EV_UNREADABLE:
-        if (a->link != AGENT_IDLE && a->link != AGENT_RESOLVING)
+        if (is_about_connection)
             conversation_on_unreadable(a);
         return;
     case AGENT_EV_DISCONNECTED:
-        link_on_disconnected(a, event->u.disconnected.obstacle, event->u.disconnected.text);
+        if (is_about_connection)
+            link_on_disconnected(a, event->u.disconnected.obstacle, event->u.disconnected.text);
+        else
+            rounds_on_failed(a, event->conn, event->u.disconnected.obstacle, event->u.disconnected.text);
         return;
     case AGENT_EV_CAST_DONE:
         vote_on_cast_done(a, event->u.cast_done.sequence);
@@ -372,7 +369,7 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         election_on_peer_votes(a);
         return;
     case AGENT_EV_CREDENTIALS:
-        link_forget_refusals(a);
+        rounds_forget_refusals(a);
         return;
     case AGENT_EV_SHUTDOWN:
         if (event->u.stopping != NULL)
@@ -430,7 +427,7 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     bool current = wire_ring_id_equal(a->verdict_ring, a->ring);
 
     memset(status, 0, sizeof(*status));
-    status->link = a->link;
+    status->link = a->link != AGENT_IDLE ? a->link : a->rounds.phase;
     status->host = a->host;
     status->secured = a->secured;
     status->arbiter_is_ours = a->ours;
@@ -438,7 +435,7 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->connected_ms = a->connected_ms;
     status->answered_ms = a->answered_ms;
     status->lease_until_ms = a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0;
-    status->next_attempt_ms = a->link == AGENT_IDLE ? a->idle_until_ms : 0;
+    status->next_attempt_ms = status->link == AGENT_IDLE ? a->rounds.next_ms : 0;
     status->cast = a->cast;
     status->verdict = current ? a->verdict : WIRE_VOTE_UNDEFINED;
     status->in_sync = a->in_sync;

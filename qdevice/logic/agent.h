@@ -19,6 +19,9 @@
  *    └────────────┴─────────────┴─────────────┴───────────┴──────────┴────────┘  any failure: next address,
  *    then pause
  *
+ * Lookups and TCP attempts overlap, and a late one may succeed in any state (rounds.c). But only one
+ * connection at a time is adopted, and goes on to PREINIT (link.c).
+ *
  * What is cast (YES always ends with the lease; "ride" = the arbiter is ours and honours the lease):
  *
  *   situation                              | cast
@@ -67,6 +70,8 @@ struct agent;
 
 #define AGENT_NEVER UINT64_MAX
 #define AGENT_HOSTS_MAX 8
+#define AGENT_ADDRESSES_MAX 16 /* for each host */
+#define AGENT_ATTEMPTS_MAX 8   /* TCP attempts that are open at once */
 #define AGENT_TEXT_SIZE 512
 #define AGENT_ELECTION_DELAY_DEFAULT_MS 60000
 
@@ -134,6 +139,18 @@ enum agent_off_outcome {
     AGENT_OFF_UNANSWERED /* the arbiter ignored the request, or the connection or members changed first */
 };
 
+/* An IP address in numeric form, such as "192.0.2.1" or "fe80::1%eth0". */
+struct agent_address {
+    char text[64];
+};
+
+/* The result of looking up a host. */
+struct agent_lookup {
+    uint32_t count; /* 0 if the lookup has failed; `text` then says why */
+    struct agent_address addresses[AGENT_ADDRESSES_MAX]; /* in the order of preference */
+    char text[128];
+};
+
 enum agent_event_type {
     AGENT_EV_CONFIG,        /* the initial configuration, or a changed one */
     AGENT_EV_RESTORED,      /* the state file was read; sent once, right after the first CONFIG */
@@ -143,7 +160,7 @@ enum agent_event_type {
     AGENT_EV_CORE_LOST,     /* the connection to the core is lost, so no vote can be cast */
     AGENT_EV_CORE_HUNG,     /* the core has stopped answering, or answers again */
     AGENT_EV_RESOLVED,      /* outcome of AGENT_ACT_RESOLVE */
-    AGENT_EV_CONNECTED,     /* TCP is up */
+    AGENT_EV_CONNECTED,     /* an attempt has succeeded; this step adopts or closes it */
     AGENT_EV_SECURED,       /* TLS handshake done, the arbiter's identity verified */
     AGENT_EV_MESSAGE,
     AGENT_EV_UNREADABLE,   /* a message was malformed, unknown or too long */
@@ -169,7 +186,8 @@ struct agent_event {
     uint32_t random; /* any value; jitter is drawn from it */
     /*
      * For the events from RESOLVED to DISCONNECTED, this repeats the `conn` of the action that caused them.
-     * The agent ignores events of older connections.
+     * RESOLVED and DISCONNECTED end that lookup or connection. The agent ignores events of those that have
+     * ended.
      */
     uint64_t conn;
     union {
@@ -201,10 +219,7 @@ struct agent_event {
         struct {
             bool hung;
         } core_hung;
-        struct {
-            uint32_t address_count; /* 0 if the lookup has failed; `text` then says why */
-            const char *text;
-        } resolved;
+        const struct agent_lookup *resolved;
         struct {
             bool has_certificate; /* this node has a certificate, even if it is not usable */
         } connected;
@@ -238,16 +253,18 @@ struct agent_event {
 };
 
 enum agent_action_type {
-    /* Look up hosts[host]. Answer with RESOLVED. */
+    /* Look up hosts[host]. Answer with RESOLVED. Each host has at most one lookup at a time. */
     AGENT_ACT_RESOLVE,
-    /* Connect to entry `address` of the last successful lookup. Answer with CONNECTED or DISCONNECTED. */
+    /* Attempt a TCP connection to the address in `data`, a text. Answer with CONNECTED or DISCONNECTED. */
     AGENT_ACT_CONNECT,
+    /* Make this attempt, which has just succeeded, the one connection that sends and receives. */
+    AGENT_ACT_ADOPT,
     /* Flush the output, then begin the TLS handshake. Answer with SECURED or DISCONNECTED. */
     AGENT_ACT_START_TLS,
     AGENT_ACT_SEND,
     /*
-     * Close the connection or cancel the lookup, and deliver no more of its events. With `clean_shutdown`,
-     * send a TLS close_notify first.
+     * Close the lookup, attempt or connection `conn`, and deliver no more of its events. With
+     * `clean_shutdown`, send a TLS close_notify first.
      */
     AGENT_ACT_CLOSE,
     /* Tell the voter what to cast (voting.h). Answer with CAST_DONE when that is carried out. */
@@ -270,11 +287,10 @@ enum agent_cast { AGENT_CAST_NOTHING, AGENT_CAST_NO, AGENT_CAST_YES };
 
 struct agent_action {
     enum agent_action_type type;
-    uint64_t conn;
+    uint64_t conn; /* numbers a lookup, or an attempt and its connection; never 0, and never reused */
     size_t host;
-    uint32_t address;
     bool clean_shutdown;
-    /* The bytes for SEND and MULTICAST, or the text for NOTE. */
+    /* The bytes for SEND and MULTICAST, or the text for CONNECT and NOTE. */
     struct span data;
     /* For CAST: these five fields are passed on in struct voting_command, which explains them. */
     enum agent_cast cast;

@@ -67,12 +67,77 @@ struct override {
     bool is_forced;
 };
 
-/* An unbroken series of attempts that have failed because of a certificate (link.c). */
+/* An unbroken series of attempts that have failed because of a certificate (rounds.c). */
 struct agent_refusals {
     uint32_t addresses; /* how many addresses of the present host have refused */
     uint32_t hosts;     /* how many hosts have refused in a row; a host counts again in each round */
     uint64_t since_ms;  /* when the first of these hosts refused */
-    bool is_pausing;    /* idle_until_ms is the end of a long pause */
+    bool is_pausing;    /* rounds.next_ms is the end of a long pause */
+};
+
+/* One address of one of the configured hosts. */
+struct endpoint {
+    size_t host;
+    struct agent_address address;
+};
+
+struct known_address {
+    struct agent_address address;
+    bool is_due;        /* the host's present round has yet to try this address */
+    uint64_t answer_ms; /* how long its last attempt took to be accepted or refused; 0 if it was neither */
+};
+
+struct known_host {
+    struct known_address addresses[AGENT_ADDRESSES_MAX]; /* from the last successful lookup */
+    uint32_t count;
+    uint64_t lookup; /* the number of the running lookup, or 0 */
+    uint64_t lookup_began_ms;
+};
+
+/* A TCP connection that has not been answered yet. Its address is always a known one. */
+struct attempt {
+    uint64_t conn;
+    struct endpoint to;
+    uint64_t began_ms;
+    uint64_t overdue_ms; /* when the round stops waiting for this attempt; AGENT_NEVER after that */
+};
+
+/* The search for an address that answers (rounds.c). */
+struct rounds {
+    enum agent_link phase; /* IDLE between two rounds, then RESOLVING, then CONNECTING */
+    /*
+     * Depending on the phase: when the pause ends, when to go on without the lookup, or when the next address
+     * may be tried. AGENT_NEVER while the rounds are stopped.
+     */
+    uint64_t next_ms;
+    uint32_t first_address; /* the index at which this round began */
+    struct known_host hosts[AGENT_HOSTS_MAX];
+    struct attempt attempts[AGENT_ATTEMPTS_MAX]; /* the oldest first */
+    size_t attempt_count;
+    uint64_t last_conn; /* the number of the newest lookup or attempt */
+    uint32_t pause_ms;  /* the next pause between rounds, before jitter */
+    uint32_t failed;    /* how many rounds in a row have failed */
+    struct agent_refusals refusals;
+};
+
+/* How far a failed attempt has got, in ascending order. */
+enum problem_rank {
+    PROBLEM_NONE,       /* there is no problem, or a lookup has removed its address */
+    PROBLEM_NO_ROUTE,   /* the network has reported an error */
+    PROBLEM_SILENCE,    /* nothing has come back, or there is no address to try */
+    PROBLEM_NO_ARBITER, /* a host has answered, but not as an arbiter */
+    PROBLEM_ANSWER      /* an arbiter has answered */
+};
+
+/* Why no arbiter can be reached (problem.c). */
+struct problem {
+    char text[PROBLEM_SIZE]; /* the whole explanation, or "" */
+    enum obstacle obstacle;
+    bool is_refusal; /* the arbiter refuses this node */
+    enum problem_rank rank;
+    struct endpoint at;
+    char detail[PROBLEM_SIZE];          /* what went wrong at that endpoint */
+    char lookups[AGENT_HOSTS_MAX][160]; /* why each host's latest lookup has failed, or "" */
 };
 
 struct agent {
@@ -95,37 +160,17 @@ struct agent {
     uint32_t quorum_node_count;
 
     /* The connection to the arbiter (link.c). */
-    enum agent_link link;
-    uint64_t conn; /* numbers the present or latest lookup or connection; initially 0 */
-    size_t host;
-    size_t granted_host; /* the host whose verdict is in force */
-    uint32_t address;
-    uint32_t address_count;  /* the number of addresses from the last successful lookup */
-    uint32_t addresses_left; /* the addresses still to try, including the present one */
-    size_t resolved_host;    /* the host of the last successful lookup; AGENT_HOSTS_MAX if unknown */
-    bool remembering;        /* this attempt uses the result of an earlier lookup */
-    /*
-     * The next lookup gets its full timeout, although older addresses are known. This is ignored while the
-     * node is voting on the lease from a lost connection.
-     */
-    bool waits_for_lookup;
-    char problem[PROBLEM_SIZE]; /* why no arbiter can be reached, or "" */
-    bool refused;               /* `problem` is that the arbiter refuses this node */
-    /*
-     * If `remembering` is set, `problem` begins with why the lookup failed. This is the length of that part.
-     */
-    size_t lookup_problem_size;
-    enum obstacle obstacle; /* the kind of problem */
-    bool is_failing;        /* there has been a problem since the last working session */
-    uint64_t idle_until_ms; /* in AGENT_IDLE: when the next attempt begins */
-    /* In AGENT_RESOLVING: when to give up, or to continue with the result of an earlier lookup. */
-    uint64_t lookup_until_ms;
-    uint64_t attempt_until_ms; /* the deadline for the TCP connection to this address */
-    uint64_t connect_until_ms; /* the deadline for INIT_REPLY from this address */
-    uint32_t attempt_ms;       /* the timeout for a TCP connection; grows while nothing answers */
-    uint32_t pause_ms;         /* the next pause between attempts, before jitter */
-    uint32_t failures;         /* consecutive failed attempts */
-    struct agent_refusals refusals;
+    enum agent_link link;   /* AGENT_IDLE without a connection, otherwise AGENT_PREINIT or later */
+    uint64_t conn;          /* the number of the present or latest connection */
+    struct endpoint peer;   /* where that connection leads */
+    size_t host;            /* the host of the connection, or else of the present or next round */
+    size_t granted_host;    /* the host whose verdict is in force */
+    uint64_t step_until_ms; /* the deadline for the present step of the handshake */
+    /* Before the first session: until when votequorum may wait for it. 0 once an attempt has failed. */
+    uint64_t first_wait_until_ms;
+    struct rounds rounds;
+    struct problem problem;
+    bool is_failing; /* there has been a problem since the last working session */
     bool has_certificate;
     bool secured;
     bool ours;
@@ -245,10 +290,11 @@ struct agent {
 
 /* ---- act.c ---- */
 void agent_act_send(struct agent *a, const struct wire_message *message);
-void agent_act_resolve(struct agent *a);
-void agent_act_connect(struct agent *a);
+void agent_act_resolve(struct agent *a, uint64_t conn);
+void agent_act_connect(struct agent *a, const struct attempt *attempt);
+void agent_act_adopt(struct agent *a);
 void agent_act_start_tls(struct agent *a);
-void agent_act_close(struct agent *a, bool clean_shutdown);
+void agent_act_close(struct agent *a, uint64_t conn, bool clean_shutdown);
 void agent_act_cast(struct agent *a, bool poll);
 void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_ms);
 void agent_act_store(struct agent *a);
@@ -273,32 +319,74 @@ void presence_update(struct agent *a);
 /* Sets status->cause, once the rest of the status is filled in. */
 void cause_of_vote(const struct agent *a, struct agent_status *status);
 
-/* ---- link.c: reaching an arbiter ---- */
+/* ---- problem.c: why no arbiter can be reached ---- */
+/* Reports a failure at an endpoint, unless an attempt at another endpoint has got further. */
+void problem_note(struct agent *a, const struct endpoint *at, enum problem_rank rank, enum obstacle obstacle,
+                  const char *text);
+/*
+ * Reports that the connection's arbiter refuses this node. The arbiter gives no more reason than a TLS alert,
+ * so the message refers to quorate doctor, which can find out more.
+ */
+void problem_note_refusal(struct agent *a, enum obstacle obstacle, const char *text);
+/* Reports that a lookup has failed with this error or, if that is NULL, is overdue. */
+void problem_on_failed_lookup(struct agent *a, size_t host, const char *error);
+/* Notes that a lookup has succeeded. A problem at an address that is gone no longer hides other problems. */
+void problem_on_addresses(struct agent *a, size_t host);
+void problem_clear(struct agent *a);
+
+/* ---- rounds.c: lookups and TCP attempts ---- */
+bool endpoint_equal(const struct endpoint *one, const struct endpoint *other);
+/* Each of these resets the backoff, and starts a round for a->host: at once, or after the shortest pause. */
+void rounds_start(struct agent *a);
+void rounds_start_after_pause(struct agent *a);
+/* Resets the backoff, and starts a round without a lookup, in which a->peer comes last. */
+void rounds_start_at_next_address(struct agent *a);
+/* Continues the round whose winner has failed. */
+void rounds_resume(struct agent *a);
+/* Closes all lookups and attempts, and starts no more. */
+void rounds_stop(struct agent *a);
+/* Closes all lookups and attempts, and discards the results of earlier lookups. */
+void rounds_forget_addresses(struct agent *a);
+bool rounds_are_running(const struct agent *a);
+/* Returns whether some host or address has not had its first chance since the rounds started. */
+bool rounds_have_untried(const struct agent *a);
+/* Returns whether the last successful lookup of the endpoint's host had its address. */
+bool rounds_know(const struct agent *a, const struct endpoint *endpoint);
+/* Notes that the connection is about to fail because of this node's certificate, or the arbiter's. */
+void rounds_note_refused_certificate(struct agent *a);
+/* Returns to the normal pace of attempts. A long pause after refused certificates ends at once. */
+void rounds_forget_refusals(struct agent *a);
+/* Each of these handles the outcome of the lookup or attempt `conn`, and ignores one that has ended. */
+void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result);
+void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate);
+void rounds_on_failed(struct agent *a, uint64_t conn, enum obstacle obstacle, const char *text);
+/* Does everything that is due by rounds_deadline_ms(). */
+void rounds_advance(struct agent *a);
+uint64_t rounds_deadline_ms(const struct agent *a);
+
+/* ---- link.c: the connection to an arbiter ---- */
 /* Starts to connect, from the first host on. Does nothing while the core hangs. */
 void link_begin(struct agent *a);
-void link_on_resolved(struct agent *a, uint32_t address_count, const char *text);
-void link_on_connected(struct agent *a);
+/* Returns whether an attempt that has just succeeded, after connect_ms, may become the connection. */
+bool link_can_adopt(const struct agent *a, uint64_t connect_ms);
+/* Makes the attempt the connection, in place of any silent session, and begins the handshake. */
+void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certificate);
+/* Enters a step of the handshake, from AGENT_PREINIT to AGENT_INIT, and starts its timeout. */
+void link_begin_step(struct agent *a, enum agent_link step);
+bool link_is_in_handshake(const struct agent *a);
 void link_on_secured(struct agent *a);
+/* Notes that the handshake is complete, which ends all other attempts. */
+void link_on_ready(struct agent *a);
 void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *text);
-/* Notes that the arbiter has answered an echo. */
+/* Notes that the arbiter has answered an echo, which ends any attempts beside the session. */
 void link_on_answer(struct agent *a);
 void link_on_time(struct agent *a);
 uint64_t link_deadline_ms(const struct agent *a);
-/* Closes the present connection, or gives up the attempt; the next attempt follows. */
+/* Closes the connection; the next attempt follows. */
 void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Returns whether there is another address for the arbiter of this session, or for its group. */
-bool link_has_detour(const struct agent *a);
-/* Ends the session, and at once tries the arbiter's next address, or the next host of its group. */
-void link_take_detour(struct agent *a);
-/*
- * Closes the connection, or abandons the attempt. The agent stays away until link_begin() or link_return().
- */
+/* Closes the connection, and all attempts. The agent stays away until link_begin() or link_return(). */
 void link_leave(struct agent *a, bool clean_shutdown);
-/* Notes that the present attempt is about to fail because of this node's certificate, or the arbiter's. */
-void link_note_refused_certificate(struct agent *a);
-/* Returns to the normal pace of attempts. A long pause after refused certificates ends at once. */
-void link_forget_refusals(struct agent *a);
 /* Reconnects to the same host after link_leave. */
 void link_return(struct agent *a);
 /* Reconnects after a change of the configuration, such as the list of hosts or a value that INIT carries. */
@@ -311,8 +399,8 @@ void conversation_init(struct agent *a);
 void conversation_send_init(struct agent *a);
 void conversation_on_message(struct agent *a, const struct wire_message *message);
 void conversation_on_unreadable(struct agent *a);
-void conversation_on_time(struct agent *a);
-uint64_t conversation_deadline_ms(const struct agent *a);
+/* Sends an echo, and schedules the next one. */
+void conversation_echo(struct agent *a);
 /* Each of these sends one node list, if the link is READY and the initial lists have been sent. */
 void conversation_config_list(struct agent *a);
 void conversation_membership_list(struct agent *a);

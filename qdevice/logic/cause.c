@@ -31,7 +31,7 @@ static enum cause_vote vote_code(const struct agent *a, const struct agent_statu
         return a->waits_for != 0 ? VOTE_WITHHELD : VOTE_REFUSED;
     if (is_connected)
         return VOTE_UNDECIDED;
-    return a->refused ? VOTE_DENIED : VOTE_UNREACHABLE;
+    return a->problem.is_refusal ? VOTE_DENIED : VOTE_UNREACHABLE;
 }
 
 /* Returns when the wait for the vote ends at the latest, or 0 if there is none or its end is unknown. */
@@ -63,8 +63,8 @@ void cause_of_vote(const struct agent *a, struct agent_status *status)
     if (end_ms > a->now_ms)
         fields_add(cause, "left_s=%u",
                    end_ms == AGENT_NEVER ? WIRE_FOREVER_S : (uint32_t)((end_ms - a->now_ms + 999) / 1000));
-    if (a->link != AGENT_READY && a->problem[0] != '\0')
-        fields_add(cause, "obstacle=%s", obstacle_name(a->obstacle));
+    if (a->link != AGENT_READY && a->problem.text[0] != '\0')
+        fields_add(cause, "obstacle=%s", obstacle_name(a->problem.obstacle));
     if (a->reason[0] != '\0')
         fields_add(cause, "%s", a->cause);
 }

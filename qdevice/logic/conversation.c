@@ -6,7 +6,6 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "common/base/alloc.h"
 #include "common/base/printable.h"
@@ -56,7 +55,7 @@ void conversation_preinit(struct agent *a)
 
 void conversation_init(struct agent *a)
 {
-    a->link = AGENT_INIT;
+    link_begin_step(a, AGENT_INIT);
     a->init_pending = false;
     vote_on_introduction(a);
     if (!a->init_pending)
@@ -128,7 +127,7 @@ static void on_preinit_reply(struct agent *a, const struct wire_message *message
         conversation_init(a);
         return;
     }
-    a->link = AGENT_SECURING;
+    link_begin_step(a, AGENT_SECURING);
     agent_act_send(a, begin(a, WIRE_STARTTLS, 0));
     agent_act_start_tls(a);
 }
@@ -161,7 +160,7 @@ static void on_init_refused(struct agent *a, enum wire_error error)
                   "value on all nodes");
         return;
     case WIRE_ERROR_NAME_TAKEN:
-        link_note_refused_certificate(a);
+        rounds_note_refused_certificate(a);
         link_drop(a, OBSTACLE_SETTINGS,
                   "it serves another cluster of this name, whose certificates have another identity: "
                   "rename one of them (totem.cluster_name) and enrol its nodes again; if they are the "
@@ -199,7 +198,7 @@ static void heard(struct agent *a, uint64_t sent_ms)
     extended_on_answer(a);
 }
 
-static void send_echo(struct agent *a)
+void conversation_echo(struct agent *a)
 {
     struct wire_message *m = &a->message;
 
@@ -218,7 +217,7 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     const struct wire_init_reply *reply = &message->u.init_reply;
     const char *how = a->secured ? " over TLS" : " in plain text";
 
-    a->link = AGENT_READY;
+    link_on_ready(a);
     a->session++;
     a->connected_ms = a->now_ms;
     a->answered_ms = 0;
@@ -227,10 +226,8 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     a->knows_kap = lists_u16(reply->supported_options, WIRE_TLV_KEEP_ACTIVE_PARTITION);
     a->lists_sent = false;
     a->reason[0] = '\0';
-    a->problem[0] = '\0';
     a->presence[0] = '\0';
     a->about_host_sent = false;
-    a->remembering = false;
     a->available_s = 0;
     a->weighing.told = (struct wire_weight){0};
     a->weighing.all.count = 0;
@@ -246,7 +243,7 @@ static void become_ready(struct agent *a, const struct wire_message *message)
         extended_limit(a, 0, "this arbiter does not honour leases");
     agent_act_note(a, LOG_NOTICE, "arbiter %s: connected%s%s", a->hosts[a->host], how,
                    a->ours ? "; it honours leases" : "");
-    send_echo(a);
+    conversation_echo(a);
 }
 
 static void on_init_reply(struct agent *a, const struct wire_message *message)
@@ -583,41 +580,4 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
 void conversation_on_unreadable(struct agent *a)
 {
     link_drop(a, OBSTACLE_PORT, "it sent a message that cannot be read");
-}
-
-/* ---- time ---- */
-
-/*
- * Returns when to leave a silent arbiter for another address, or for another arbiter of its group. That is
- * after half of the lease, which leaves the other half for reconnecting.
- *
- * At least two echoes must be unanswered. If the device itself has stalled, its timer fires while the reply
- * to the last echo is still in its socket. Upstream's arbiter is never left early: it would refuse the new
- * connection as a duplicate.
- */
-static uint64_t detour_ms(const struct agent *a)
-{
-    return a->ours && a->echo_count > 1 && link_has_detour(a) ? a->heard_until_ms - a->lease_ms / 2
-                                                              : AGENT_NEVER;
-}
-
-void conversation_on_time(struct agent *a)
-{
-    if (a->now_ms >= a->heard_until_ms) {
-        link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->lease_ms);
-        return;
-    }
-    if (a->now_ms >= detour_ms(a)) {
-        link_take_detour(a);
-        return;
-    }
-    if (a->now_ms >= a->echo_due_ms)
-        send_echo(a);
-}
-
-uint64_t conversation_deadline_ms(const struct agent *a)
-{
-    uint64_t at_ms = a->echo_due_ms < a->heard_until_ms ? a->echo_due_ms : a->heard_until_ms;
-
-    return MIN(at_ms, detour_ms(a));
 }

@@ -8,7 +8,7 @@
 /* Our lease ends this long before upstream's arbiter would give the vote away. */
 #define LEASE_MARGIN_MS 500
 #define ECHO_MS_MAX 500
-/* The first timeout for a TCP connection. An arbiter on another continent still answers within it. */
+/* How long a round waits for a TCP attempt. An arbiter on another continent answers within this time. */
 #define ATTEMPT_MS 600
 #define CONNECT_TIMEOUT_MIN_MS 8000
 /* Poll at least this often, because a hung core is noticed only when it does not answer a poll. */

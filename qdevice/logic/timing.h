@@ -40,9 +40,9 @@ struct timing {
     uint32_t lease_ms;
     uint32_t hold_ms;            /* how long the vote can outlive the lease, or the agent */
     uint32_t poll_ms;            /* the interval between polls of votequorum */
-    uint32_t connect_timeout_ms; /* for a lookup, and for each address from connecting to INIT_REPLY */
-    uint32_t attempt_ms;         /* the first timeout for the TCP connection to one address */
-    /* The pause between attempts to connect starts at the minimum, and doubles up to the maximum. */
+    uint32_t connect_timeout_ms; /* for a lookup, a TCP attempt, and each step of the handshake */
+    uint32_t attempt_ms;         /* how long a round waits for an attempt, which then stays open */
+    /* The pause between rounds of attempts starts at the minimum, and doubles up to the maximum. */
     uint32_t pause_ms_min;
     uint32_t pause_ms_max;
     /* How long to wait for a verdict on a new ring before casting NO, so that the node can continue. */

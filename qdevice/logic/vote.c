@@ -86,7 +86,7 @@ static uint64_t wait_until_ms(const struct agent *a)
     if (a->link == AGENT_READY)
         return MIN(until, a->heard_until_ms);
     if (a->session == 0)
-        return a->failures == 0 ? until : 0;
+        return MIN(until, a->first_wait_until_ms);
     return MIN(until, a->ride_until_ms);
 }
 
@@ -310,10 +310,7 @@ static void stop(struct agent *a, bool withdrawn)
 {
     a->stop_pending = false;
     a->stopped = true;
-    if (a->link != AGENT_IDLE && a->link != AGENT_RESOLVING)
-        agent_act_close(a, withdrawn);
-    a->link = AGENT_IDLE;
-    a->idle_until_ms = AGENT_NEVER;
+    link_leave(a, withdrawn);
     agent_act_stop(a);
 }
 
@@ -425,23 +422,23 @@ uint64_t vote_deadline_ms(const struct agent *a)
 
 static void explain_absence(const struct agent *a, char *text, size_t size)
 {
-    const char *open = a->problem[0] != '\0' ? " (" : "";
-    const char *close = a->problem[0] != '\0' ? ")" : "";
-    const char *state = a->refused ? "refuses this node" : "cannot be reached";
+    const char *open = a->problem.text[0] != '\0' ? " (" : "";
+    const char *close = a->problem.text[0] != '\0' ? ")" : "";
+    const char *state = a->problem.is_refusal ? "refuses this node" : "cannot be reached";
 
     if (a->cast == AGENT_CAST_YES)
         snprintf(text, size, "Yes, for another %llu ms: the arbiter %s%s%s%s, its grant still holds",
-                 (unsigned long long)(a->cast_until_ms - a->now_ms), state, open, a->problem, close);
+                 (unsigned long long)(a->cast_until_ms - a->now_ms), state, open, a->problem.text, close);
     else
         snprintf(text, size, "No: %s%s%s%s",
-                 a->refused ? "the arbiter refuses this node" : "no arbiter can be reached", open, a->problem,
-                 close);
+                 a->problem.is_refusal ? "the arbiter refuses this node" : "no arbiter can be reached", open,
+                 a->problem.text, close);
 }
 
 static void explain_extended(const struct agent *a, char *text, size_t size)
 {
     char length[WIRE_DURATION_TEXT_SIZE];
-    const char *state = a->refused ? "refuses this node" : "cannot be reached";
+    const char *state = a->problem.is_refusal ? "refuses this node" : "cannot be reached";
 
     wire_duration_text(extended_left_s(a), length);
     if (a->link == AGENT_READY)
@@ -449,7 +446,7 @@ static void explain_extended(const struct agent *a, char *text, size_t size)
                  "Yes: the arbiter granted it, and the extended lease holds %s if the arbiter fails", length);
     else
         snprintf(text, size, "Yes: the arbiter %s, but the extended lease holds %s (%.384s)", state, length,
-                 a->problem[0] != '\0' ? a->problem : "reconnecting");
+                 a->problem.text[0] != '\0' ? a->problem.text : "reconnecting");
 }
 
 static void explain_refusal(const struct agent *a, const char *reason, char *text, size_t size)

@@ -2,6 +2,7 @@
 #include "tests/fuzz/agent_model.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/base/printable.h"
@@ -103,6 +104,7 @@ static void note_message(struct agent_model *model, const struct wire_message *h
         uint64_t until_ms = line->echo_sent_ms[heard->seq] + line->lease_ms;
 
         line->echo_answered = heard->seq;
+        sockets_note_echo(&model->sockets);
         if (until_ms > line->heard_until_ms)
             line->heard_until_ms = until_ms;
     }
@@ -212,35 +214,21 @@ static void check_send(struct agent_model *model, const struct agent_action *act
         check_order(model);
 }
 
-static void check_resolve(struct agent_model *model, const struct agent_action *action)
+static void note_adoption(struct agent_model *model, const struct agent_action *action)
 {
     struct agent_model_line *line = &model->line;
 
-    assert(line->stage == NO_CONNECTION || line->stage == LOOKUP);
-    assert(action->conn > line->conn && action->host < model->config->host_count);
-    assert(!model->core_hangs);
-    line->stage = LOOKUP;
+    line->stage = PLAIN;
     line->conn = action->conn;
-    line->host = model->config->hosts[action->host];
-}
-
-static void check_connect(struct agent_model *model, const struct agent_action *action)
-{
-    struct agent_model_line *line = &model->line;
-
-    assert(line->stage == NO_CONNECTION || line->stage == LOOKUP);
-    assert(action->conn > line->conn && action->address < line->address_count);
-    /* The host must have been resolved, by this lookup or an earlier one. */
-    assert(line->resolved != NULL && strcmp(line->resolved, line->host) == 0);
-    line->stage = DIALLING;
-    line->conn = action->conn;
+    line->host = model->config->hosts[model->sockets.adopted.host];
     line->said = WIRE_TYPE_COUNT;
     line->seq_known = false;
 }
 
 static void check_close(struct agent_model *model, const struct agent_action *action)
 {
-    assert(model->line.stage >= LOOKUP && action->conn == model->line.conn);
+    if (action->conn != model->line.conn)
+        return; /* a lookup or an attempt */
     /* The agent may announce a clean shutdown only if its vote is withdrawn, or if the core has exited. */
     assert(!action->clean_shutdown || model->core_ended ||
            (model->shutting_down && (!model->has_ring || model->vote.done >= model->withdrawal)));
@@ -299,15 +287,29 @@ static void check_stop(struct agent_model *model)
     model->stopped = true;
 }
 
+/* Checks that no rule of sockets.h has been broken. */
+static void check_sockets(const struct sockets *sockets)
+{
+    if (sockets->broken_rule != NULL)
+        fprintf(stderr, "%s: the agent %s\n", sockets->broken_rule, sockets->violation);
+    assert(sockets->broken_rule == NULL);
+}
+
 static void check_action(struct agent_model *model, const struct agent_action *action)
 {
     assert(!model->stopped); /* no action may follow AGENT_ACT_STOP */
+    sockets_on_action(&model->sockets, &model->actions, action);
+    check_sockets(&model->sockets);
     switch (action->type) {
     case AGENT_ACT_RESOLVE:
-        check_resolve(model, action);
-        return;
     case AGENT_ACT_CONNECT:
-        check_connect(model, action);
+        assert(action->host < model->config->host_count);
+        assert(!model->core_hangs && !model->shutting_down);
+        /* Upstream's arbiter is never left early, because it would refuse the new connection. */
+        assert(!model->line.ready || model->line.ours);
+        return;
+    case AGENT_ACT_ADOPT:
+        note_adoption(model, action);
         return;
     case AGENT_ACT_START_TLS:
         assert(model->line.stage == PLAIN && model->line.said == WIRE_STARTTLS);
@@ -386,6 +388,7 @@ static void check_status(const struct agent_model *model)
 
     agent_get_status(model->agent, &status);
     assert((status.link == AGENT_READY) == model->line.ready);
+    assert(model->sockets.is_session == model->line.ready);
     assert(status.cast == model->vote.cast);
     assert(status.host < model->config->host_count);
     assert(strlen(status.why) < sizeof(status.why) && printable_is_plain(status.why, strlen(status.why)));
@@ -426,8 +429,8 @@ static bool same_hosts(const struct agent_config *one, const struct agent_config
 
 static bool is_about_connection(enum agent_event_type type)
 {
-    return type == AGENT_EV_RESOLVED || type == AGENT_EV_CONNECTED || type == AGENT_EV_SECURED ||
-           type == AGENT_EV_MESSAGE || type == AGENT_EV_UNREADABLE || type == AGENT_EV_DISCONNECTED;
+    return type == AGENT_EV_SECURED || type == AGENT_EV_MESSAGE || type == AGENT_EV_UNREADABLE ||
+           type == AGENT_EV_DISCONNECTED;
 }
 
 static void note_ring(struct agent_model *model, struct wire_ring_id ring)
@@ -447,12 +450,14 @@ static void note_ring(struct agent_model *model, struct wire_ring_id ring)
 /* Applies an event to the model, before the agent sees it. */
 static void note_event(struct agent_model *model, const struct agent_event *event)
 {
-    if (is_about_connection(event->type) && event->conn != model->line.conn)
+    sockets_on_event(&model->sockets, event);
+    if (is_about_connection(event->type) &&
+        (model->line.stage == NO_CONNECTION || event->conn != model->line.conn))
         return;
     switch (event->type) {
     case AGENT_EV_CONFIG:
         if (!same_hosts(model->config, event->u.config))
-            model->line.resolved = NULL;
+            sockets_forget_hosts(&model->sockets);
         model->config = event->u.config;
         model->hosts_changed = true;
         return;
@@ -467,16 +472,6 @@ static void note_event(struct agent_model *model, const struct agent_event *even
         model->has_ring = false;
         model->grant.ack = false;
         model->confirmation.due = false;
-        return;
-    case AGENT_EV_RESOLVED:
-        model->line.stage = NO_CONNECTION;
-        if (event->u.resolved.address_count > 0) {
-            model->line.address_count = event->u.resolved.address_count;
-            model->line.resolved = model->line.host;
-        }
-        return;
-    case AGENT_EV_CONNECTED:
-        model->line.stage = PLAIN;
         return;
     case AGENT_EV_SECURED:
         model->line.stage = SECURE;
@@ -498,6 +493,8 @@ static void note_event(struct agent_model *model, const struct agent_event *even
         model->shutting_down = true;
         model->shutdown_ms = model->now_ms;
         return;
+    case AGENT_EV_RESOLVED:
+    case AGENT_EV_CONNECTED:
     case AGENT_EV_RESTORED:
     case AGENT_EV_STORED:
     case AGENT_EV_GROUP:
@@ -532,6 +529,8 @@ static void check_actions(struct agent_model *model)
         hash_action(model, actions_at(&model->actions, i));
         check_action(model, actions_at(&model->actions, i));
     }
+    sockets_after_step(&model->sockets);
+    check_sockets(&model->sockets);
 }
 
 void agent_model_step(struct agent_model *model, struct agent_event *event)

@@ -10,21 +10,20 @@
 #define QUORATE_TESTS_FUZZ_AGENT_MODEL_H
 
 #include "qdevice/logic/agent.h"
+#include "tests/sim/sockets.h"
 
 #define AGENT_MODEL_ECHOES 4096 /* the most echoes in one session */
 /* The agent must stop within this time after a shutdown, even if the voter does not answer. */
 #define AGENT_MODEL_STOP_MS 2000
 
-enum agent_model_stage { NO_CONNECTION, LOOKUP, DIALLING, PLAIN, HANDSHAKE, SECURE };
+enum agent_model_stage { NO_CONNECTION, PLAIN, HANDSHAKE, SECURE };
 
-/* The connection as the network and the arbiter see it. */
+/* The adopted connection as the network and the arbiter see it. */
 struct agent_model_line {
     enum agent_model_stage stage;
     uint64_t conn;
     const char *host;
     uint64_t group;
-    uint32_t address_count; /* from the latest successful lookup */
-    const char *resolved;   /* the host of the latest successful lookup, or NULL */
     bool seq_known;
     /* The sequence number of the agent's latest message, not counting echoes and confirmations. */
     uint32_t seq;
@@ -85,6 +84,7 @@ struct agent_model {
     struct wire_ring_id ring;
     uint64_t ring_since_ms;
     uint32_t verdict_timeout_ms; /* in force when the ring was formed */
+    struct sockets sockets;
     struct agent_model_line line;
     struct agent_model_grant grant;
     /* The arbiter may have changed since the ACK, so the agent is allowed to drop its vote. */

@@ -8,6 +8,7 @@
  * Every input runs twice and must produce identical actions.
  */
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/wire/framer.h"
@@ -231,21 +232,59 @@ static void send_raw(struct agent_model *model, struct program *program)
 
 /* ---- the network --------------------------------------------------------------------------------- */
 
-static void resolve(struct agent_model *model, struct program *program)
+/* Returns the number of a lookup or an attempt. `age` counts back from the newest, and wraps around. */
+static uint64_t pick(const struct open_socket *list, size_t count, unsigned age)
 {
-    struct agent_event event = {.type = AGENT_EV_RESOLVED, .conn = model->line.conn};
+    return list[count - 1 - age % count].conn;
+}
 
-    event.u.resolved.address_count = program != NULL ? take(program) % 4 : 1;
-    event.u.resolved.text = "no such host";
-    if (model->line.stage != LOOKUP)
+/*
+ * Answers one of the open lookups. The bits of `kind` choose the number of addresses, the first address, and
+ * the size of the pool that they come from. So successive answers rotate, repeat, add and remove addresses.
+ */
+static void resolve(struct agent_model *model, unsigned age, uint8_t kind)
+{
+    static const unsigned pool_sizes[] = {4, 3, 2, 2 * AGENT_ADDRESSES_MAX};
+    const struct sockets *sockets = &model->sockets;
+    struct agent_lookup result = {.count = kind % 4, .text = "no such host"};
+    struct agent_event event = {.type = AGENT_EV_RESOLVED, .u.resolved = &result};
+    unsigned first = kind / 4 % 4;
+    unsigned pool_size = pool_sizes[kind / 16 % 4];
+
+    if (sockets->lookup_count == 0)
         return;
+    if (kind >= 0xf0)
+        result.count = AGENT_ADDRESSES_MAX;
+    for (unsigned i = 0; i < result.count; i++)
+        snprintf(result.addresses[i].text, sizeof(result.addresses[i].text), "192.0.2.%u",
+                 (first + i) % pool_size);
+    event.conn = pick(sockets->lookups, sockets->lookup_count, age);
     agent_model_step(model, &event);
 }
 
-static void connect_line(struct agent_model *model)
+/* Lets one of the open attempts succeed. */
+static void accept_attempt(struct agent_model *model, unsigned age)
 {
-    if (model->line.stage == DIALLING)
-        step_simply(model, AGENT_EV_CONNECTED);
+    const struct sockets *sockets = &model->sockets;
+    struct agent_event event = {.type = AGENT_EV_CONNECTED};
+
+    if (sockets->attempt_count == 0)
+        return;
+    event.conn = pick(sockets->attempts, sockets->attempt_count, age);
+    agent_model_step(model, &event);
+}
+
+/* Lets one of the open attempts fail. The input chooses the attempt only if there are several. */
+static void fail_attempt(struct agent_model *model, struct program *program, bool is_refused)
+{
+    const struct sockets *sockets = &model->sockets;
+    struct agent_event event = {.type = AGENT_EV_DISCONNECTED};
+    unsigned age = sockets->attempt_count > 1 ? take(program) : 0;
+
+    event.conn = pick(sockets->attempts, sockets->attempt_count, age);
+    event.u.disconnected.text = is_refused ? "connection refused" : "no route to host";
+    event.u.disconnected.obstacle = is_refused ? OBSTACLE_PORT : OBSTACLE_NETWORK;
+    agent_model_step(model, &event);
 }
 
 static void secure(struct agent_model *model)
@@ -258,21 +297,37 @@ static void disconnect(struct agent_model *model)
 {
     struct agent_event event = {.type = AGENT_EV_DISCONNECTED, .conn = model->line.conn};
 
-    if (model->line.stage <= LOOKUP)
+    if (model->line.stage == NO_CONNECTION)
         return;
     event.u.disconnected.text = "connection reset by peer";
     agent_model_step(model, &event);
 }
 
-/* Sends an event for a connection other than the current one, which the agent must ignore. */
+/* Ends the connection or an attempt. If both exist, `variant` chooses. */
+static void break_something(struct agent_model *model, struct program *program, unsigned variant)
+{
+    bool prefers_attempt = variant >= 4 || model->line.stage == NO_CONNECTION;
+
+    if (prefers_attempt && model->sockets.attempt_count > 0)
+        fail_attempt(model, program, variant % 2 == 1);
+    else
+        disconnect(model);
+}
+
+/* Sends an event with a number that has ended, or has not been used yet, which the agent must ignore. */
 static void speak_for_another(struct agent_model *model, struct program *program)
 {
     static const enum agent_event_type types[] = {AGENT_EV_RESOLVED,   AGENT_EV_CONNECTED,
                                                   AGENT_EV_SECURED,    AGENT_EV_MESSAGE,
                                                   AGENT_EV_UNREADABLE, AGENT_EV_DISCONNECTED};
+    static const struct agent_lookup result = {.count = 1, .addresses = {{"198.51.100.1"}}};
     uint8_t kind = take(program);
-    struct agent_event event = {.type = types[kind % 6], .conn = model->line.conn + (kind >= 128 ? 1 : -1)};
+    struct agent_event event = {.type = types[kind % 6], .conn = model->sockets.last_conn + 1};
 
+    if (kind < 128)
+        event.conn = model->sockets.last_conn - kind / 16;
+    while (sockets_is_open(&model->sockets, event.conn))
+        event.conn--;
     begin_message(WIRE_VOTE_INFO, UINT32_MAX);
     message.u.vote = (struct wire_vote_message){.vote = WIRE_VOTE_ACK, .ring_id = model->ring};
     if (event.type == AGENT_EV_MESSAGE)
@@ -280,7 +335,7 @@ static void speak_for_another(struct agent_model *model, struct program *program
     if (event.type == AGENT_EV_DISCONNECTED)
         event.u.disconnected.text = "reset";
     if (event.type == AGENT_EV_RESOLVED)
-        event.u.resolved.address_count = 1;
+        event.u.resolved = &result;
     agent_model_step(model, &event);
 }
 
@@ -365,10 +420,10 @@ static void configure(struct agent_model *model, uint8_t kind, uint8_t times)
         {0, 0, 5, 30000, 1, 120000, 0},
         {0, 0, 100, 3000, 100, 120000, 100},
     };
-    static struct agent_config config_given;
+    static struct agent_config configs[2]; /* the model compares the new one with the previous one */
     static struct wire_node_info nodes[NODES];
-    struct agent_event event = {.type = AGENT_EV_CONFIG, .u.config = &config_given};
-    struct agent_config *config = &config_given;
+    struct agent_config *config = model->config == &configs[0] ? &configs[1] : &configs[0];
+    struct agent_event event = {.type = AGENT_EV_CONFIG, .u.config = config};
 
     config->cluster_name = "lab";
     config->node_id = 1;
@@ -420,6 +475,20 @@ static void pass_time(struct agent_model *model, struct program *program)
 
 /* ---- correct behaviour of all parties ---- */
 
+/* Answers the newest lookup, or else the newest attempt. Returns false if neither is open. */
+static bool help_to_connect(struct agent_model *model)
+{
+    if (model->sockets.lookup_count > 0) {
+        resolve(model, 0, 1);
+        return true;
+    }
+    if (model->sockets.attempt_count > 0) {
+        accept_attempt(model, 0);
+        return true;
+    }
+    return false;
+}
+
 /* Sends the next event that a working network and arbiter would cause. Returns false if there is none. */
 static bool behave(struct agent_model *model)
 {
@@ -428,13 +497,9 @@ static bool behave(struct agent_model *model)
     agent_get_status(model->agent, &status);
     switch (status.link) {
     case AGENT_IDLE:
-        return false;
     case AGENT_RESOLVING:
-        resolve(model, NULL);
-        return true;
     case AGENT_CONNECTING:
-        connect_line(model);
-        return true;
+        return help_to_connect(model);
     case AGENT_PREINIT:
         send_preinit_reply(model, NULL);
         return true;
@@ -561,10 +626,10 @@ static void run_one(struct agent_model *model, struct program *program)
         lose_core(model, op / 32 % 4);
         return;
     case 5:
-        resolve(model, program);
+        resolve(model, op / 32, take(program));
         return;
     case 6:
-        connect_line(model);
+        accept_attempt(model, op / 32);
         return;
     case 7:
         secure(model);
@@ -591,7 +656,7 @@ static void run_one(struct agent_model *model, struct program *program)
         send_raw(model, program);
         return;
     case 17:
-        disconnect(model);
+        break_something(model, program, op / 32);
         return;
     case 18:
         speak_for_another(model, program);

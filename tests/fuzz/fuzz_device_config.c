@@ -276,7 +276,7 @@ static void check_config(const struct device_config *config, const struct keys *
 
 /* ---- what an agent makes of it ------------------------------------------------------------------- */
 
-static uint64_t conn; /* the agent's latest connection */
+static uint64_t conn; /* the agent's latest lookup or attempt */
 static uint32_t seq;  /* the sequence number of the agent's latest message */
 
 static void step(struct agent *agent, struct agent_event *event)
@@ -291,7 +291,8 @@ static void step(struct agent *agent, struct agent_event *event)
         const struct agent_action *action = actions_at(&actions, i);
         const uint8_t *bytes;
 
-        conn = action->conn;
+        if (action->type == AGENT_ACT_RESOLVE || action->type == AGENT_ACT_CONNECT)
+            conn = action->conn;
         if (action->data.size == 0)
             continue;
         bytes = actions_bytes(&actions, action->data);
@@ -335,6 +336,7 @@ static void answer(struct agent *agent, enum wire_type type)
 static void check_agent(struct agent_config *config)
 {
     static const uint32_t members[] = {1, 2};
+    static const struct agent_lookup lookup = {.count = 1, .addresses = {{"192.0.2.1"}}};
     struct agent *agent = agent_new();
     struct agent_event event = {.type = AGENT_EV_CONFIG, .u.config = config};
     struct agent_status status;
@@ -345,7 +347,7 @@ static void check_agent(struct agent_config *config)
     step(agent, &event);
     event = (struct agent_event){.type = AGENT_EV_CORE_NODELIST, .u.nodelist = {{1, 4}, members, 2}};
     step(agent, &event);
-    event = (struct agent_event){.type = AGENT_EV_RESOLVED, .u.resolved = {1, ""}};
+    event = (struct agent_event){.type = AGENT_EV_RESOLVED, .u.resolved = &lookup};
     step(agent, &event);
     event = (struct agent_event){.type = AGENT_EV_CONNECTED};
     step(agent, &event);

@@ -47,7 +47,7 @@ tests_fuzz_fuzz_certs_LDADD = $(CERTS_LIBS)
 
 if BUILD_DEVICE
 FUZZERS += tests/fuzz/fuzz_agent
-tests_fuzz_fuzz_agent_SOURCES = tests/fuzz/fuzz_agent.c tests/fuzz/agent_model.c $(fuzz_main)
+tests_fuzz_fuzz_agent_SOURCES = tests/fuzz/fuzz_agent.c tests/fuzz/agent_model.c tests/sim/sockets.c $(fuzz_main)
 tests_fuzz_fuzz_agent_LDADD = libqdevice_logic.a $(PURE_LIBS)
 
 FUZZERS += tests/fuzz/fuzz_device_config

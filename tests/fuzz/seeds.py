@@ -207,6 +207,22 @@ def agent():
         ring + op(21, 0) + go_on + op(21, 5) + op(21, 4) + op(3, 3) + op(15, 0, 0) + op(16, 14, 9) + bytes(9),
         ring + op(23, variant=2) + op(18, 0x81) + op(18, 3) + op(16, 1, 60) + bytes(20) + op(27, 0xFF),
     ]
+    # Overlapping attempts. The variant of a lookup's or an attempt's answer counts back from the newest.
+    wait, handshake = op(26), op(23, variant=3)
+    two_attempts = ring + op(5, 2) + wait
+    late_lookup = two_attempts + wait * 4
+    silent_session = two_attempts + op(6) + handshake + vote(ack, words) + told + wait * 3
+    programs += [
+        two_attempts + op(6, variant=1) + op(6) + op(17) + go_on,
+        two_attempts + op(17, 1) + op(17, variant=1) + wait,
+        late_lookup + op(5, 0x0A) + op(6),
+        late_lookup + op(6, variant=2) + op(5, 0x0A),
+        late_lookup + op(5, 0x27) + op(6, variant=1),
+        late_lookup + op(4, variant=2),
+        silent_session + op(6) + handshake,
+        silent_session + op(10, 0, 0),
+        ring + op(5, 0xF0) + wait * 40,
+    ]
     # One for each rule that agent_model.c watches over and that the others do not come across.
     upstream = op(23, variant=3) + op(9, 0, 0)
     rules = [

@@ -22,6 +22,7 @@ SIM_TESTS += tests/sim/qsim
 tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/admin.c \
 	tests/sim/cluster/arbiter_host.c \
+	tests/sim/cluster/attempts.c \
 	tests/sim/cluster/campaign.c \
 	tests/sim/cluster/canon.c \
 	tests/sim/cluster/check.c \
@@ -51,6 +52,8 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/scenario_real.c \
 	tests/sim/cluster/scenario_several.c \
 	tests/sim/cluster/schedule.c \
+	tests/sim/cluster/scripted.c \
+	tests/sim/cluster/site.c \
 	tests/sim/cluster/stack_config.c \
 	tests/sim/cluster/stack_groups.c \
 	tests/sim/cluster/stack_votes.c \
@@ -58,6 +61,7 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/synchrony.c \
 	tests/sim/cluster/voter.c \
 	tests/sim/cluster/world.c \
+	tests/sim/sockets.c \
 	tests/sim/tap.c
 tests_sim_qsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 

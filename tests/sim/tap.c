@@ -14,6 +14,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/ride.h"
 #include "tests/sim/cluster/scenario.h"
+#include "tests/sim/cluster/scripted.h"
 #include "tests/sim/mutations/mutations.h"
 
 static unsigned tests_run;
@@ -29,6 +30,20 @@ static void result(bool good, const char *name, const char *diagnostic)
     (void)fflush(stdout);
 }
 
+/* Checks that a campaign has reached the cases without which SESSION, LEAK and ADDRESS would prove little. */
+static void check_overlaps(const struct campaign *campaign)
+{
+    const uint64_t *runs_with = campaign->runs_with;
+
+    result(runs_with[COUNT_OVERLAP] > 0, "in some of them attempts overlap", "none did");
+    result(runs_with[COUNT_ATTEMPTS_FULL] > 0, "in some an agent reaches its limit of attempts", "none did");
+    result(runs_with[COUNT_LATE_WINNER] > 0, "in some a late attempt wins", "none did");
+    result(runs_with[COUNT_RUNNER_UP] > 0, "in some an attempt succeeds during a handshake", "none did");
+    result(runs_with[COUNT_LATE_LOOKUP] > 0, "in some a lookup answers late", "none did");
+    result(runs_with[COUNT_REMOVED] > 0, "in some a lookup removes the address of an attempt", "none did");
+    result(runs_with[COUNT_EARLY_SWITCH] > 0, "in some an agent leaves a silent session early", "none did");
+}
+
 static void test_seeds(uint64_t last)
 {
     struct campaign campaign = {.first = 1, .last = last, .jobs = 1};
@@ -39,6 +54,7 @@ static void test_seeds(uint64_t last)
                    "seeds 1 to %llu: safety, order, isolation, recovery, virtual synchrony",
                    (unsigned long long)last);
     result(good, name, campaign.failure);
+    check_overlaps(&campaign);
 }
 
 static void test_several(uint64_t last)
@@ -200,6 +216,7 @@ static void test_canon(unsigned stride)
 
 static void run_mutation(const char *mutation, struct campaign *campaign)
 {
+    struct campaign control = *campaign;
     char name[160];
 
     campaign->jobs = 1;
@@ -210,10 +227,15 @@ static void run_mutation(const char *mutation, struct campaign *campaign)
     (void)snprintf(name, sizeof name, "without %s %s (seed %llu)", mutation,
                    campaign->only_safety ? "there is split brain" : "a rule is seen broken",
                    (unsigned long long)campaign->first_failure);
-    result(campaign->failures > 0, name, "nothing was found");
-    if (campaign->failures > 0) {
-        (void)printf("# %s\n", campaign->failure);
+    if (campaign->failures == 0) {
+        result(false, name, "nothing was found");
+        return;
     }
+    control.first = control.last = campaign->first_failure;
+    control.jobs = 1;
+    control.quiet = true;
+    result(campaign_run(&control), name, "that seed also fails without the mutation");
+    (void)printf("# %s\n", campaign->failure);
 }
 
 static void test_mutation_from(const char *mutation, enum sim_cores cores, uint64_t first, uint64_t last,
@@ -257,6 +279,47 @@ static void test_mutation(const char *mutation, uint64_t within, bool only_safet
     test_mutation_from(mutation, CORES_MODELLED, 1, within, only_safety);
 }
 
+/* Tests a mutation of the agent's connection logic, which must break this very rule. */
+static void test_socket_mutation(const char *mutation, const char *rule)
+{
+    struct campaign campaign = {.first = 1, .last = 400, .cores = CORES_MODELLED};
+    char name[80];
+
+    run_mutation(mutation, &campaign);
+    (void)snprintf(name, sizeof name, "that rule is %s", rule);
+    result(strstr(campaign.failure, rule) != NULL, name, campaign.failure);
+}
+
+/* Runs a scripted scenario with a few seeds. Returns true at the first that fails, and copies its failure. */
+static bool script_fails(scripted_fn *script, char failure[SIM_FAILURE_SIZE])
+{
+    static struct world world;
+    bool failed = false;
+
+    world_init(&world);
+    for (uint64_t seed = 1; seed <= 10 && !failed; seed++) {
+        script(&world, seed);
+        failed = world.failed;
+    }
+    (void)snprintf(failure, SIM_FAILURE_SIZE, "%s", failed ? world.failure : "nothing was found");
+    world_fini(&world);
+    return failed;
+}
+
+/* Tests that a scripted scenario passes, but breaks this rule under the mutation. */
+static void test_scripted_mutation(const char *mutation, scripted_fn *script, const char *rule)
+{
+    char failure[SIM_FAILURE_SIZE];
+    char name[160];
+
+    (void)snprintf(name, sizeof name, "the scenario for %s breaks no rule", mutation);
+    result(!script_fails(script, failure), name, failure);
+    (void)campaign_mutate(mutation);
+    (void)snprintf(name, sizeof name, "with the mutation it breaks %s", rule);
+    result(script_fails(script, failure) && strstr(failure, rule) != NULL, name, failure);
+    mutation_active = MUTATION_none;
+}
+
 static void test_core_mutation(const char *mutation, uint64_t within)
 {
     test_mutation_from(mutation, CORES_REAL, 1, within, false);
@@ -270,45 +333,46 @@ static void test_halves_mutations(void)
 {
     test_halves_mutation("not_recorded", 1);
     test_halves_mutation("short_grace", 1);
-    test_halves_mutation("stale_record", 1);
-    test_halves_mutation("agreed_with_one", 3366);
+    test_halves_mutation("stale_record", 48196);
+    test_halves_mutation("agreed_with_one", 10615);
     test_halves_mutation("without_agreement", 1);
     test_halves_mutation("reduced_unconfirmed", 1);
-    test_halves_mutation("any_confirmation", 2393);
-    test_halves_mutation("not_renewed", 1);
-    test_halves_mutation("not_relayed", 2573);
+    test_halves_mutation("any_confirmation", 623);
+    test_halves_mutation("not_renewed", 48626);
+    test_halves_mutation("not_relayed", 39696);
     test_halves_mutation("overlap_waits", 1);
-    test_halves_mutation("instant_withdrawal", 1);
+    test_halves_mutation("instant_withdrawal", 326);
     test_halves_mutation("partner_forgotten", 1);
-    test_halves_mutation("later_ring_ignored", 1);
+    test_halves_mutation("later_ring_ignored", 390);
     test_halves_mutation("lease_survives_ring", 1);
-    test_halves_mutation("lease_on_disk", 1);
+    test_halves_mutation("lease_on_disk", 23251);
     test_halves_mutation("promise_ignored", 1);
     test_halves_mutation("promise_in_memory", 1);
     test_halves_mutation("elected_early", 1);
-    test_halves_mutation("keeps_own_election", 2138);
-    test_halves_mutation("any_promise", 1595);
+    test_halves_mutation("keeps_own_election", 1577);
+    test_halves_mutation("any_promise", 77);
     test_halves_mutation("arbiter_ends_promise", 1);
     test_stale_mutation("no_growth", 1);
     test_stale_mutation("shrinks_at_once", 1);
-    test_stale_mutation("never_shrinks", 1);
+    test_stale_mutation("never_shrinks", 317);
     test_stale_mutation("lease_before_record", 1);
-    test_stale_mutation("old_ring_counts", 1);
+    test_stale_mutation("old_ring_counts", 993);
     test_stale_mutation("no_handback", 1);
     test_stale_mutation("late_handback", 1);
     test_stale_mutation("primary_hands_back", 1);
-    test_stale_mutation("one_hands_back", 3351);
 }
 
 static void test_mutations(bool is_short)
 {
+    test_scripted_mutation("lease_start", scripted_late_answer, "SAFETY");
+    test_scripted_mutation("never_pruned", scripted_restart_after_crash, "RESUME");
+    test_scripted_mutation("one_hands_back", scripted_partial_shutdown, "STALE");
     test_mutation("losers_first", 200, false);
     test_mutation("lease_wait", 200, false);
     test_mutation("stable_view", 200, false);
     test_mutation("quarantine", 1000, false);
     test_mutation("accounted", 1000, false);
     test_mutation("persist_first", 1000, false);
-    test_mutation_from("never_pruned", CORES_MODELLED, 2820, 30000, false);
     test_mutation("pruned_at_departure", 200, false);
     test_mutation("pruned_before_withdrawal", 1000, false);
     test_mutation("pruned_before_extended_end", 1000, false);
@@ -317,6 +381,12 @@ static void test_mutations(bool is_short)
     test_mutation("stale_ring", 200, false);
     test_mutation("hung_core", 400, false);
     test_mutation("hung_vote", 400, false);
+    test_socket_mutation("second_winner", "SESSION");
+    test_socket_mutation("kept_session", "SESSION");
+    test_socket_mutation("unclosed_attempt", "LEAK");
+    test_socket_mutation("unclosed_lookup", "LEAK");
+    test_socket_mutation("losers_stay", "LEAK");
+    test_socket_mutation("removed_address", "ADDRESS");
     test_several_mutation("proof", 200);
     test_several_mutation("compare", 200);
     test_several_mutation("bare_forget", 200);
@@ -339,9 +409,8 @@ static void test_mutations(bool is_short)
          * Only one seed in thousands exposes these mutations, so each search starts at a seed that has done
          * so before.
          */
-        test_several_mutation_from("overtaking", 5807, 30000);
-        test_mutation_from("told_ring", CORES_MODELLED, 12235, 30000, false);
-        test_mutation_from("lease_start", CORES_MODELLED, 11061, 30000, true);
+        test_several_mutation_from("overtaking", 429652, 460000);
+        test_mutation_from("told_ring", CORES_MODELLED, 21536, 50000, false);
         test_mutation("lease_end", 1000, true);
         test_mutation("losers_first", 1000, true);
         test_mutation("lease_wait", 1000, true);

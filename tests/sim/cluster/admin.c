@@ -12,6 +12,7 @@
 #include "tests/sim/cluster/node.h"
 
 #define ADMIN_WAIT_MS 60000 /* the administrator lets a wait of this length run out */
+#define ADMIN_REPEAT_MS 1000
 
 /*
  * Records that the node was confirmed to be off. The administrator thereby also confirms that earlier
@@ -62,14 +63,22 @@ static bool is_absent(const struct node *node)
     return !node_responds(node) || !node->path_to_arbiter || !node->path_to_device;
 }
 
-/* Powers off `absent`, and confirms that on `node`. Returns true at the first call for these two nodes. */
+/*
+ * Powers off `absent`, and confirms that on `node`. Returns true at the first call for these two nodes.
+ *
+ * A new confirmation replaces one that is pending, so a distant arbiter gets time to answer in between.
+ */
 static bool switch_off_for(struct node *node, struct node *absent)
 {
     bool is_first = !(node->attended & node_bit(absent));
+    uint64_t since_ms = node->world->now_ms - node->confirmed_ms;
 
     node->attended |= node_bit(absent);
     node_crash(absent);
-    admin_confirm_off_on(node, absent);
+    if (is_first || since_ms == 0 || since_ms >= ADMIN_REPEAT_MS) {
+        node->confirmed_ms = node->world->now_ms;
+        admin_confirm_off_on(node, absent);
+    }
     return is_first;
 }
 

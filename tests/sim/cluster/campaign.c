@@ -45,6 +45,12 @@ static const struct {
     {"ring_claims", MUTATION_ring_claims},
     {"hung_core", MUTATION_hung_core},
     {"hung_vote", MUTATION_hung_vote},
+    {"second_winner", MUTATION_second_winner},
+    {"kept_session", MUTATION_kept_session},
+    {"unclosed_attempt", MUTATION_unclosed_attempt},
+    {"unclosed_lookup", MUTATION_unclosed_lookup},
+    {"losers_stay", MUTATION_losers_stay},
+    {"removed_address", MUTATION_removed_address},
     {"proof", MUTATION_proof},
     {"overtaking", MUTATION_overtaking},
     {"compare", MUTATION_compare},
@@ -431,6 +437,13 @@ static void print_counts(const struct campaign *campaign)
         [COUNT_RESUMED] = "the only holders back after a restart",
         [COUNT_HANDOVER] = "a late handover excused",
         [COUNT_OLDER_RING] = "a path repaired for an older ring",
+        [COUNT_OVERLAP] = "overlapping attempts",
+        [COUNT_ATTEMPTS_FULL] = "as many as allowed",
+        [COUNT_LATE_WINNER] = "a late winner",
+        [COUNT_RUNNER_UP] = "a runner-up",
+        [COUNT_LATE_LOOKUP] = "a late lookup",
+        [COUNT_REMOVED] = "an attempt's address removed",
+        [COUNT_EARLY_SWITCH] = "an early switch",
     };
 
     for (unsigned i = 0; i < COUNT_KINDS; i++) {

@@ -13,15 +13,21 @@ static bool waits_for_core(const struct node *node)
     return node->device_polls && node->device_paused;
 }
 
-void device_connect(struct node *node, uint32_t address)
+struct arbiter_host *device_arbiter(struct node *node, uint32_t address)
 {
     struct world *world = node->world;
 
     if (node->cluster->one_address) {
         address = arbiter_host_address(world);
     }
-    node->conn =
-        waits_for_core(node) ? NULL : network_connect(node, &world->hosts[address % world->host_count]);
+    return &world->hosts[address % world->host_count];
+}
+
+void device_connect(struct node *node, uint32_t address)
+{
+    struct arbiter_host *host = device_arbiter(node, address);
+
+    node->conn = waits_for_core(node) ? NULL : network_connect(node, host, 0, 0);
 }
 
 uint32_t device_some_address(struct node *node)

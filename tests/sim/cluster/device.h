@@ -17,6 +17,7 @@ enum device_event_type {
     DEVICE_EV_QUORUM,     /* votequorum: synchronisation complete, or the state changed */
     DEVICE_EV_CONFIG,     /* node->config has changed */
     DEVICE_EV_HEURISTICS, /* a run of the heuristics has ended */
+    DEVICE_EV_RESOLVED,   /* our agent: a lookup has ended */
     DEVICE_EV_CONNECTED,  /* the TCP connection is open */
     DEVICE_EV_SECURED,    /* the TLS handshake is complete */
     DEVICE_EV_MESSAGE,
@@ -45,6 +46,8 @@ struct device_event {
     bool ok;           /* for STORED */
     const struct group_event *group;
     uint32_t node_id;
+    uint64_t number;        /* for RESOLVED, CONNECTED and CLOSED: our agent's `conn` */
+    enum obstacle obstacle; /* for CLOSED */
 };
 
 struct device_ops {
@@ -62,6 +65,8 @@ extern const struct device_ops device_upstream;
 extern const struct device_ops device_agent;
 
 /* ---- what a device can call ---- */
+/* Returns the arbiter with this index, or the one with the floating address if the cluster uses that. */
+struct arbiter_host *device_arbiter(struct node *node, uint32_t address);
 /* Connects to the arbiter with this index. DEVICE_EV_CONNECTED or DEVICE_EV_CLOSED follows, or nothing. */
 void device_connect(struct node *node, uint32_t address);
 /* Returns the index of a random arbiter, as round-robin DNS would. */

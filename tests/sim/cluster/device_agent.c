@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "qdevice/logic/agent.h"
+#include "tests/sim/cluster/attempts.h"
 #include "tests/sim/cluster/check_rights.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
@@ -15,8 +16,10 @@
 #include "tests/sim/cluster/group.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/scenario_halves.h"
+#include "tests/sim/cluster/site.h"
 #include "tests/sim/cluster/voter.h"
 #include "tests/sim/mutations/mutations.h"
+#include "tests/sim/sockets.h"
 
 #define STOP_STEPS_MAX 50
 
@@ -25,10 +28,9 @@ struct agent_device {
     struct agent *agent;
     struct actions actions;
     uint64_t instance;
-    uint64_t conn;
+    struct sockets sockets;
+    uint64_t conn; /* the number of the connection that was adopted last */
     bool stopped;
-    bool resolve_due;
-    uint32_t first_address;
 
     /* Heuristics: one run at a time. */
     uint32_t run; /* the number from device_run_heuristics(), or 0 */
@@ -109,6 +111,69 @@ static void tell_voter(struct agent_device *device, const struct agent_action *a
     voter_tell(device->node, &command);
 }
 
+/* ---- lookups and attempts ---- */
+
+/* Counts the cases of overlap that the success of an attempt shows. The step's actions are still to come. */
+static void count_connected(struct agent_device *device, const struct open_socket *attempt)
+{
+    const struct sockets *sockets = &device->sockets;
+    uint64_t *counts = device->node->world->counts;
+    bool is_newest = attempt == &sockets->attempts[sockets->attempt_count - 1];
+    bool is_overdue = sockets->now_ms - attempt->began_ms > timing_of(settings_of(device)).attempt_ms;
+
+    counts[COUNT_RUNNER_UP] += sockets->adopted.conn != 0 && !sockets->is_session;
+    for (size_t i = 0; i < device->actions.count; i++) {
+        const struct agent_action *action = actions_at(&device->actions, i);
+
+        if (action->type == AGENT_ACT_ADOPT) {
+            counts[COUNT_LATE_WINNER] += is_overdue && !is_newest;
+            counts[COUNT_EARLY_SWITCH] += sockets->is_session;
+        }
+    }
+}
+
+/* Counts the cases of overlap that an event shows. The step's actions are still to come. */
+static void count_overlap(struct agent_device *device, const struct agent_event *event)
+{
+    const struct sockets *sockets = &device->sockets;
+    uint64_t *counts = device->node->world->counts;
+
+    counts[COUNT_OVERLAP] += device->node->attempt_count > 1;
+    counts[COUNT_ATTEMPTS_FULL] += sockets->attempt_count == AGENT_ATTEMPTS_MAX;
+    if (event->type == AGENT_EV_CONNECTED) {
+        count_connected(device, sockets_attempt(sockets, event->conn));
+    }
+    if (event->type == AGENT_EV_RESOLVED && event->u.resolved->count > 0) {
+        counts[COUNT_LATE_LOOKUP] += event->conn < sockets->last_conn;
+        for (size_t i = 0; i < sockets->attempt_count; i++) {
+            counts[COUNT_REMOVED] += !sockets_is_listed(sockets, &sockets->attempts[i]);
+        }
+    }
+}
+
+/* Checks a step against the rules of sockets.h. Returns false, and fails the run, if one is broken. */
+static bool check_sockets(struct agent_device *device, const struct agent_event *event)
+{
+    struct sockets *sockets = &device->sockets;
+    const struct node *node = device->node;
+
+    sockets_on_event(sockets, event);
+    if (event->type == AGENT_EV_MESSAGE && event->u.message.message->type == WIRE_ECHO_REPLY) {
+        sockets_note_echo(sockets);
+    }
+    count_overlap(device, event);
+    for (size_t i = 0; i < device->actions.count; i++) {
+        sockets_on_action(sockets, &device->actions, actions_at(&device->actions, i));
+    }
+    sockets_after_step(sockets);
+    if (sockets->broken_rule != NULL) {
+        world_fail(node->world, sockets->broken_rule, "%s: node %u %s", node->cluster->name, node->id,
+                   sockets->violation);
+        return false;
+    }
+    return true;
+}
+
 /* ---- actions and events -------------------------------------------------------------------------------- */
 
 static void carry_out(struct agent_device *device, const struct agent_action *action)
@@ -118,14 +183,15 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
 
     switch (action->type) {
     case AGENT_ACT_RESOLVE:
-        device->conn = action->conn;
-        device->resolve_due = true;
-        device->first_address =
-            has_host_list(device) ? (uint32_t)action->host + node->id : device_some_address(node);
+        attempts_resolve(node, action->conn);
         break;
     case AGENT_ACT_CONNECT:
+        attempts_connect(node, action->conn, (const char *)data);
+        break;
+    case AGENT_ACT_ADOPT:
+        NOTE(node->world, node, "adopts attempt %llu", (unsigned long long)action->conn);
         device->conn = action->conn;
-        device_connect(node, device->first_address + action->address);
+        node->conn = attempts_take(node, action->conn); /* NULL for a mute peer */
         break;
     case AGENT_ACT_START_TLS:
         device_start_tls(node);
@@ -134,7 +200,11 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
         device_send_bytes(node, data, action->data.size);
         break;
     case AGENT_ACT_CLOSE:
-        device_close(node, action->clean_shutdown);
+        if (action->conn == device->conn) {
+            device_close(node, action->clean_shutdown);
+        } else {
+            attempts_close(node, action->conn);
+        }
         break;
     case AGENT_ACT_CAST:
         tell_voter(device, action);
@@ -190,6 +260,9 @@ static void step(struct agent_device *device, struct agent_event *event, uint64_
     event->random = device_random(device->node, UINT32_MAX);
     actions_reset(&device->actions);
     agent_step(device->agent, event, &device->actions);
+    if (!check_sockets(device, event)) {
+        return;
+    }
     follow_status(device, event);
     if (event->type == AGENT_EV_MESSAGE) {
         rights_on_message(device->node, event->u.message.message, timing_of(settings_of(device)).lease_ms);
@@ -197,20 +270,17 @@ static void step(struct agent_device *device, struct agent_event *event, uint64_
     for (size_t i = 0; i < device->actions.count; i++) {
         carry_out(device, actions_at(&device->actions, i));
     }
-    if (device->resolve_due) {
-        struct agent_event resolved = {.type = AGENT_EV_RESOLVED, .conn = device->conn};
+}
 
-        device->resolve_due = false;
-        /*
-         * Give some nodes two addresses for a single arbiter, so that they reconnect while their lease still
-         * runs.
-         */
-        resolved.u.resolved.address_count = has_host_list(device)          ? 1
-                                            : device->node->world->several ? device->node->world->host_count
-                                                                           : 1 + device->node->id % 2;
-        resolved.u.resolved.text = "";
-        step(device, &resolved, now_ms);
-    }
+static void on_resolved(struct agent_device *device, const struct device_event *from)
+{
+    struct agent_lookup result;
+    struct agent_event event = {.type = AGENT_EV_RESOLVED, .conn = from->number, .u.resolved = &result};
+
+    site_resolve(device->node, sockets_lookup(&device->sockets, from->number)->host, &result);
+    NOTE(device->node->world, device->node, "lookup %llu returns %u addresses",
+         (unsigned long long)from->number, result.count);
+    step(device, &event, from->now_ms);
 }
 
 static void cast_done(struct agent_device *device, uint64_t sequence, uint64_t now_ms)
@@ -407,6 +477,12 @@ static void agent_device_step(void *self, const struct device_event *from)
     struct agent_device *device = self;
     struct agent_event event = {.conn = device->conn};
 
+    if (from->number != 0) {
+        if (!sockets_is_open(&device->sockets, from->number)) {
+            return;
+        }
+        event.conn = from->number;
+    }
     switch (from->type) {
     case DEVICE_EV_START:
         give_config(device, from->now_ms);
@@ -461,6 +537,9 @@ static void agent_device_step(void *self, const struct device_event *from)
     case DEVICE_EV_SHUTDOWN:
         shut_down(device, from->now_ms);
         return;
+    case DEVICE_EV_RESOLVED:
+        on_resolved(device, from);
+        return;
     case DEVICE_EV_CONNECTED:
         event.type = AGENT_EV_CONNECTED;
         break;
@@ -478,6 +557,7 @@ static void agent_device_step(void *self, const struct device_event *from)
     case DEVICE_EV_CLOSED:
         event.type = AGENT_EV_DISCONNECTED;
         event.u.disconnected.text = "closed";
+        event.u.disconnected.obstacle = from->obstacle;
         break;
     }
     step(device, &event, from->now_ms);

@@ -488,6 +488,7 @@ static void dispatch(struct upstream *device, const struct device_event *event)
     case DEVICE_EV_CORE_LOST:
     case DEVICE_EV_CORE_HUNG:
     case DEVICE_EV_CAST_DONE:
+    case DEVICE_EV_RESOLVED:
     case DEVICE_EV_STORED:
     case DEVICE_EV_GROUP:
     case DEVICE_EV_CONFIRM_OFF:

@@ -45,7 +45,7 @@ static void append(struct conn *conn, bool to_arbiter, enum chunk_kind kind, con
     struct world *world = conn->node->world;
     struct pipe *pipe = pipe_of(conn, to_arbiter);
     struct chunk *chunk = malloc(sizeof *chunk + size);
-    uint64_t at_ms = world->now_ms + world->network.delay_ms + late_ms;
+    uint64_t at_ms = world->now_ms + world->network.delay_ms + conn->distance_ms + late_ms;
 
     assert(chunk != NULL);
     if (world->network.jitter_ms > 0) {
@@ -92,13 +92,15 @@ static void send_pieces(struct conn *conn, bool to_arbiter, enum chunk_kind kind
     append(conn, to_arbiter, kind, from, size, 0);
 }
 
-struct conn *network_connect(struct node *node, struct arbiter_host *host)
+struct conn *network_connect(struct node *node, struct arbiter_host *host, uint32_t distance_ms,
+                             uint32_t syn_delay_ms)
 {
     struct conn *conn = calloc(1, sizeof *conn);
 
     assert(conn != NULL);
     conn->node = node;
     conn->host = host;
+    conn->distance_ms = distance_ms;
     conn->next = node->world->conns;
     conn->serial = conn->next != NULL ? conn->next->serial + 1 : 1;
     node->world->conns = conn;
@@ -106,7 +108,7 @@ struct conn *network_connect(struct node *node, struct arbiter_host *host)
     conn->device_epoch = node->device_epoch;
     wire_framer_init(&conn->arbiter_framer, WIRE_SIZE_DEFAULT);
     wire_framer_init(&conn->device_framer, WIRE_SIZE_DEFAULT);
-    append(conn, true, CHUNK_SYN, NULL, 0, 0);
+    append(conn, true, CHUNK_SYN, NULL, 0, syn_delay_ms);
     return conn;
 }
 
@@ -302,11 +304,14 @@ void network_path(struct node *node, bool to_arbiter, bool to_device)
 
 bool network_release(struct node *node)
 {
-    bool waiting = node->conn != NULL && node->conn->device_open && !node->conn->accepted;
+    bool waiting = false;
 
-    if (waiting) {
-        node->connect_held = false;
-        queue_head(node->conn, true);
+    for (struct conn *conn = node->world->conns; conn != NULL; conn = conn->next) {
+        if (conn->node == node && conn->device_open && !conn->accepted) {
+            waiting = true;
+            node->connect_held = false;
+            queue_head(conn, true);
+        }
     }
     return waiting;
 }

@@ -31,8 +31,9 @@ struct chunk {
     uint8_t bytes[];
 };
 
-/* Opens a connection from the node's device to an arbiter. */
-struct conn *network_connect(struct node *node, struct arbiter_host *host);
+/* Opens a connection from the node's device to an arbiter. struct route (site.h) explains the delays. */
+struct conn *network_connect(struct node *node, struct arbiter_host *host, uint32_t distance_ms,
+                             uint32_t syn_delay_ms);
 void network_device_send(struct conn *conn, enum chunk_kind kind, const void *bytes, size_t size);
 /* Closes the device's end. With `clean_shutdown` and TLS, close_notify is sent first. */
 void network_device_close(struct conn *conn, bool clean_shutdown);
@@ -47,7 +48,7 @@ void network_arbiter_close(struct conn *conn);
 void network_path(struct node *node, bool to_arbiter, bool to_device);
 /* Cuts this arbiter off from all nodes, or reconnects it. */
 void network_host_path(struct arbiter_host *host, bool up);
-/* Lets through a connection request that connect_held has blocked. Returns false if none is waiting. */
+/* Lets through the connection requests that connect_held has blocked. Returns false if none is waiting. */
 bool network_release(struct node *node);
 /* Sends a reset to both ends of the connection. */
 void network_reset(struct conn *conn);

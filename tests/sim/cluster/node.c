@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "tests/sim/cluster/attempts.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/core_stack.h"
 #include "tests/sim/cluster/network.h"
@@ -185,11 +186,21 @@ static bool is_current(const struct conn *conn)
     return conn->node->device != NULL && conn->node->conn == conn;
 }
 
+static bool is_attempt(const struct conn *conn)
+{
+    for (size_t i = 0; i < conn->node->attempt_count; i++) {
+        if (conn->node->attempts[i] == conn) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void node_on_connected(struct conn *conn)
 {
-    struct device_event event = {.type = DEVICE_EV_CONNECTED};
+    struct device_event event = {.type = DEVICE_EV_CONNECTED, .number = conn->number};
 
-    if (is_current(conn)) {
+    if (is_current(conn) || is_attempt(conn)) {
         node_give(conn->node, &event);
     }
 }
@@ -205,10 +216,14 @@ void node_on_secured(struct conn *conn)
 
 void node_on_closed(struct conn *conn)
 {
-    struct device_event event = {.type = DEVICE_EV_CLOSED};
+    struct device_event event = {.type = DEVICE_EV_CLOSED, .number = conn->number};
 
     if (is_current(conn)) {
         conn->node->conn = NULL;
+        node_give(conn->node, &event);
+    } else if (is_attempt(conn)) {
+        (void)attempts_take(conn->node, conn->number);
+        event.obstacle = OBSTACLE_PORT;
         node_give(conn->node, &event);
     }
 }
@@ -403,6 +418,7 @@ void node_device_kill(struct node *node)
         node->conn = NULL;
         network_device_died(conn);
     }
+    attempts_close_all(node);
 }
 
 /* Ends the device's pause. `a` is node->device_epoch, `b` node->boot, and `c` the end of the pause. */
@@ -484,6 +500,7 @@ void node_crash(struct node *node)
         }
     }
     node->conn = NULL;
+    node->attempt_count = 0;
     node->tainted = false;
     node->away_until_ms = node->world->now_ms + node->cluster->settings.token_ms + 100;
     node->cluster->core->stop(node);

@@ -16,6 +16,7 @@
 #include "tests/sim/cluster/scenario_halves.h"
 #include "tests/sim/cluster/scenario_real.h"
 #include "tests/sim/cluster/scenario_several.h"
+#include "tests/sim/cluster/site.h"
 #include "tests/sim/cluster/synchrony.h"
 
 #define SETTLE_LOOK_MS 200
@@ -759,6 +760,7 @@ void scenario_run(struct world *world, uint64_t seed, bool tracing)
         clusters = REAL_CLUSTERS_MAX;
     }
     roll_network(world);
+    site_roll(world);
     roll_host(world);
     for (unsigned i = 0; i < clusters; i++) {
         add_cluster(world, cores[i]);

@@ -78,6 +78,7 @@ void world_reset(struct world *world, uint64_t seed, bool tracing)
     world->hash = UINT64_C(0xcbf29ce484222325);
     world->events = 0;
     memset(&world->network, 0, sizeof world->network);
+    memset(&world->site, 0, sizeof world->site);
     memset(world->clusters, 0, sizeof world->clusters);
     world->cluster_count = 0;
     world->failed = false;

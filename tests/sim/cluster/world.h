@@ -52,6 +52,18 @@ struct network_profile {
     uint32_t linger_permille; /* how often a piece comes late, holding up what is behind it */
 };
 
+/* The arbiters' names and addresses, as our agents see them (site.h). All zero for a tidy site. */
+struct site {
+    struct prng prng; /* separate, so that the site does not change a seed's clusters */
+    bool is_untidy;
+    uint32_t silent_count; /* how many silent addresses each name has */
+    bool has_unreachable;
+    bool has_mute;
+    uint32_t distance_ms;    /* the extra delay, each way, at every second address of the arbiters */
+    uint32_t fault_permille; /* how often a lookup or an attempt is hit by a fault */
+    uint32_t network;        /* the part of the addresses that differs when the records change */
+};
+
 struct chunk;
 
 struct pipe {
@@ -64,8 +76,10 @@ struct pipe {
 
 /* One TCP connection. Each end is opened and closed separately. */
 struct conn {
-    struct conn *next; /* links all connections, so that they can be freed */
-    uint32_t serial;   /* later connections have higher numbers */
+    struct conn *next;    /* links all connections, so that they can be freed */
+    uint32_t serial;      /* later connections have higher numbers */
+    uint64_t number;      /* our agent's number for the connection, or 0 */
+    uint32_t distance_ms; /* added to the network's delay in each direction */
     struct node *node;
     struct arbiter_host *host;
     struct pipe to_arbiter;
@@ -391,7 +405,10 @@ struct node {
     struct wire_ring_id late_ring;
     uint32_t device_epoch;
     struct timer device_timer;
-    struct conn *conn; /* the device's connection, open or being opened */
+    /* Our agent's attempts at arbiters, until they are adopted or closed (attempts.h). */
+    struct conn *attempts[AGENT_ATTEMPTS_MAX];
+    size_t attempt_count;
+    struct conn *conn; /* the device's connection; upstream's may still be connecting */
     bool connect_held; /* connection requests are held until network_release() */
     /* An upstream device's vote may outlast the documented bounds, as after a kill or a pause (check.c). */
     bool tainted;
@@ -406,7 +423,8 @@ struct node {
     struct waits waits;
     struct node_data data;
     struct group_member group;
-    node_mask attended; /* the nodes that the administrator switched off for this node's sake */
+    node_mask attended;    /* the nodes that the administrator switched off for this node's sake */
+    uint64_t confirmed_ms; /* when the administrator last confirmed that on this node */
 
     struct ledger ledger;
 };
@@ -563,7 +581,7 @@ enum sim_cores { CORES_BY_SEED, CORES_MODELLED, CORES_REAL };
 
 /* ---- the world ----------------------------------------------------------------------------------------- */
 
-/* Counters that show which cases a run has reached, mostly of voting without the arbiter. */
+/* Counters that show which cases a run has reached. */
 enum sim_count {
     COUNT_EXTENDED,      /* an extended lease was offered */
     COUNT_KEPT_EXTENDED, /* a lone node was quorate only by an extended lease */
@@ -580,6 +598,15 @@ enum sim_count {
     COUNT_RESUMED,     /* RESUME applied to a restart or a takeover */
     COUNT_HANDOVER,    /* LIVENESS excused a handover at the end of an extended lease */
     COUNT_OLDER_RING,  /* a half with an older ring needed its current node to reach the arbiter */
+
+    /* How our agents connected. */
+    COUNT_OVERLAP,       /* several attempts at arbiters were in flight */
+    COUNT_ATTEMPTS_FULL, /* AGENT_ATTEMPTS_MAX attempts were open */
+    COUNT_LATE_WINNER,   /* an attempt was adopted after attempt_ms, although a newer one was open */
+    COUNT_RUNNER_UP,     /* an attempt succeeded during the handshake of another */
+    COUNT_LATE_LOOKUP,   /* a lookup succeeded after the agent had gone on without it */
+    COUNT_REMOVED,       /* a lookup removed the address of an open attempt */
+    COUNT_EARLY_SWITCH,  /* a silent session was left for an address that had answered */
     COUNT_KINDS
 };
 
@@ -591,6 +618,7 @@ struct world {
     uint64_t hash;
     uint64_t events;
     struct network_profile network;
+    struct site site;
     struct conn *conns;
     struct lan_datagram *datagrams; /* the datagrams in transit */
     void (*receive)(struct node *node, struct lan_datagram *datagram);

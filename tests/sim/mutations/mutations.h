@@ -42,6 +42,12 @@ enum {
     MUTATION_told_ring,
     MUTATION_hung_core,
     MUTATION_hung_vote,
+    MUTATION_second_winner,
+    MUTATION_kept_session,
+    MUTATION_unclosed_attempt,
+    MUTATION_unclosed_lookup,
+    MUTATION_losers_stay,
+    MUTATION_removed_address,
 
     /* ring.patch */
     MUTATION_backoff,

@@ -130,17 +130,58 @@ static void on_note(struct agent_driver *driver, const struct actions *actions,
              (const char *)actions_bytes(actions, action->data));
 }
 
+static void add_request(struct agent_driver *driver, const struct agent_action *action, uint32_t address)
+{
+    assert(driver->request_count < ARRAY_COUNT(driver->requests));
+    driver->requests[driver->request_count++] = (struct agent_driver_request){
+        action->conn, action->type == AGENT_ACT_RESOLVE, action->host, address, driver->now_ms};
+}
+
+/* Removes a request, and returns it. The result is all zero if there is no such request. */
+static struct agent_driver_request take_request(struct agent_driver *driver, uint64_t conn)
+{
+    for (size_t i = 0; i < driver->request_count; i++) {
+        struct agent_driver_request request = driver->requests[i];
+
+        if (request.conn == conn) {
+            ARRAY_REMOVE(driver->requests, driver->request_count, i);
+            return request;
+        }
+    }
+    return (struct agent_driver_request){0};
+}
+
+static void on_close(struct agent_driver *driver, const struct agent_action *action)
+{
+    struct agent_driver_request request = take_request(driver, action->conn);
+
+    if (request.conn == 0) {
+        assert(action->conn == driver->connection.conn);
+        driver->connection.conn = 0;
+        print(driver, action->clean_shutdown ? "CLEAN_SHUTDOWN" : "CLOSE");
+    } else if (request.is_lookup) {
+        print(driver, "ABANDON LOOKUP");
+    } else {
+        print(driver, "ABANDON %u", request.address);
+    }
+}
+
 static void carry_out(struct agent_driver *driver, const struct actions *actions,
                       const struct agent_action *action)
 {
     switch (action->type) {
     case AGENT_ACT_RESOLVE:
-        driver->conn = action->conn;
+        add_request(driver, action, 0);
         print(driver, "RESOLVE %s", driver->config.hosts[action->host]);
         return;
     case AGENT_ACT_CONNECT:
-        driver->conn = action->conn;
-        print(driver, "CONNECT %u", action->address);
+        add_request(driver, action, (uint32_t)atoi(actions_text(actions, action->data)));
+        driver->attempt_total++;
+        print(driver, "CONNECT %s", actions_text(actions, action->data));
+        return;
+    case AGENT_ACT_ADOPT:
+        assert(driver->connection.conn == 0);
+        driver->connection = take_request(driver, action->conn);
         return;
     case AGENT_ACT_START_TLS:
         print(driver, "START_TLS");
@@ -149,7 +190,7 @@ static void carry_out(struct agent_driver *driver, const struct actions *actions
         on_send(driver, actions, action);
         return;
     case AGENT_ACT_CLOSE:
-        print(driver, action->clean_shutdown ? "CLEAN_SHUTDOWN" : "CLOSE");
+        on_close(driver, action);
         return;
     case AGENT_ACT_CAST:
         on_cast(driver, action);
@@ -181,6 +222,18 @@ static void carry_out(struct agent_driver *driver, const struct actions *actions
     }
 }
 
+/* Returns what an event of this type is about by default, or 0 if nothing of that kind is open. */
+static uint64_t default_conn(const struct agent_driver *driver, enum agent_event_type type)
+{
+    if (type != AGENT_EV_RESOLVED && type != AGENT_EV_CONNECTED && driver->connection.conn != 0)
+        return driver->connection.conn;
+    for (size_t i = driver->request_count; i-- > 0;) {
+        if (driver->requests[i].is_lookup == (type == AGENT_EV_RESOLVED))
+            return driver->requests[i].conn;
+    }
+    return 0;
+}
+
 static void step(struct agent_driver *driver, struct agent_event *event)
 {
     struct actions actions;
@@ -188,7 +241,12 @@ static void step(struct agent_driver *driver, struct agent_event *event)
     actions_init(&actions, sizeof(struct agent_action));
     event->now_ms = driver->now_ms;
     event->random = driver->random;
-    event->conn = driver->conn;
+    if (event->conn == 0)
+        event->conn = default_conn(driver, event->type);
+    if (event->type == AGENT_EV_RESOLVED || event->type == AGENT_EV_DISCONNECTED)
+        take_request(driver, event->conn);
+    if (event->type == AGENT_EV_DISCONNECTED && event->conn == driver->connection.conn)
+        driver->connection.conn = 0;
     agent_step(driver->agent, event, &actions);
     for (size_t i = 0; i < actions.count; i++)
         carry_out(driver, &actions, actions_at(&actions, i));
@@ -277,8 +335,11 @@ const char *agent_driver_stored(struct agent_driver *driver, bool ok)
 
 const char *agent_driver_resolved(struct agent_driver *driver, uint32_t address_count)
 {
-    struct agent_event event = {.type = AGENT_EV_RESOLVED, .u.resolved = {address_count, "no such host"}};
+    struct agent_lookup result = {.count = address_count, .text = "no such host"};
+    struct agent_event event = {.type = AGENT_EV_RESOLVED, .u.resolved = &result};
 
+    for (uint32_t i = 0; i < address_count; i++)
+        snprintf(result.addresses[i].text, sizeof(result.addresses[i].text), "%u", i);
     return run(driver, &event);
 }
 
@@ -428,7 +489,7 @@ void agent_driver_ready(struct agent_driver *driver, bool ours)
 void agent_driver_reconnect(struct agent_driver *driver)
 {
     agent_driver_event(driver, AGENT_EV_DISCONNECTED);
-    while (agent_driver_status(driver).link != AGENT_RESOLVING) {
+    while (default_conn(driver, AGENT_EV_RESOLVED) == 0) {
         assert(agent_deadline_ms(driver->agent) != AGENT_NEVER);
         agent_driver_pass(driver, 1);
     }

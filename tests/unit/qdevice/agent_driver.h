@@ -18,14 +18,27 @@ struct agent_driver_multicast {
     size_t size;
 };
 
+/* A lookup or TCP attempt that the agent has begun. The driver's addresses are the texts "0", "1" and so on. */
+struct agent_driver_request {
+    uint64_t conn;
+    bool is_lookup;
+    size_t host;
+    uint32_t address;
+    uint64_t began_ms;
+};
+
 struct agent_driver {
     struct agent *agent;
     struct agent_config config;
     struct wire_node_info nodes[4];
     uint64_t now_ms;
     uint32_t random;
-    uint64_t conn;          /* the connection of the latest RESOLVE or CONNECT */
-    uint64_t cast_sequence; /* the number of the latest CAST */
+    /* The requests that are neither answered nor closed, the oldest first. */
+    struct agent_driver_request requests[AGENT_HOSTS_MAX + AGENT_ATTEMPTS_MAX];
+    size_t request_count;
+    uint32_t attempt_total;                 /* counts all TCP attempts since the start */
+    struct agent_driver_request connection; /* the adopted attempt; its `conn` is 0 once it is closed */
+    uint64_t cast_sequence;                 /* the number of the latest CAST */
     uint64_t run_sequence;
     uint32_t seq; /* the number of the latest message, not counting echoes */
     uint32_t echo_seq;
@@ -61,7 +74,10 @@ struct agent_driver {
 void agent_driver_init(struct agent_driver *driver, bool ours);
 void agent_driver_fini(struct agent_driver *driver);
 
-/* Each of the following functions gives the agent an event, and returns its actions in driver->output. */
+/*
+ * Each of the following functions gives the agent an event, and returns its actions in driver->output. An
+ * event without a `conn` is about the newest lookup, the connection, or the newest attempt, as its type allows.
+ */
 const char *agent_driver_step(struct agent_driver *driver, struct agent_event *event);
 const char *agent_driver_config(struct agent_driver *driver);
 const char *agent_driver_nodelist(struct agent_driver *driver, const char *members, uint64_t ring_seq);

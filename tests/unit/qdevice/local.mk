@@ -6,6 +6,7 @@ qdevice_tests = \
 	tests/unit/qdevice/test_agent_hostile \
 	tests/unit/qdevice/test_agent_link \
 	tests/unit/qdevice/test_agent_refused \
+	tests/unit/qdevice/test_agent_rounds \
 	tests/unit/qdevice/test_agent_state \
 	tests/unit/qdevice/test_agent_status \
 	tests/unit/qdevice/test_agent_vote \
@@ -30,6 +31,7 @@ tests_unit_qdevice_test_agent_hostile_SOURCES = tests/unit/qdevice/test_agent_ho
 tests_unit_qdevice_test_agent_link_SOURCES = tests/unit/qdevice/test_agent_link.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_refused_SOURCES = tests/unit/qdevice/test_agent_refused.c \
 	tests/unit/qdevice/agent_driver.c
+tests_unit_qdevice_test_agent_rounds_SOURCES = tests/unit/qdevice/test_agent_rounds.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_extended_SOURCES = tests/unit/qdevice/test_agent_extended.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_state_SOURCES = tests/unit/qdevice/test_agent_state.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_weight_SOURCES = tests/unit/qdevice/test_agent_weight.c tests/unit/qdevice/agent_driver.c

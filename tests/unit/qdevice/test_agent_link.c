@@ -34,30 +34,6 @@ TEST(reconnect_delay_backs_off_with_jitter)
     agent_driver_fini(&d);
 }
 
-/* Lets the attempt that has just begun time out, and returns how long the device has waited. */
-static uint64_t time_out_attempt(void)
-{
-    uint64_t start_ms = d.now_ms;
-
-    while (strstr(agent_driver_pass(&d, 1), "CLOSE") == NULL)
-        continue;
-    return d.now_ms - start_ms;
-}
-
-/* TCP repeats its SYN after a second, so an arbiter that vanished is found within a second of its return. */
-TEST(connect_timeout_is_followed_by_a_retry_without_backoff)
-{
-    agent_driver_ready(&d, OURS);
-    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
-    agent_driver_pass(&d, 101);
-    for (int i = 0; i < 20; i++) {
-        agent_driver_resolved(&d, 1);
-        assert_in_range(time_out_attempt(), 600, 1900);
-        assert_non_null(strstr(agent_driver_pass(&d, 101), "RESOLVE a"));
-    }
-    agent_driver_fini(&d);
-}
-
 /* After a power cut all arbiters are silent for minutes, and the first one may never return. */
 TEST(second_address_is_tried_even_if_the_first_never_answers)
 {
@@ -110,37 +86,14 @@ static void granted_at(bool ours, uint32_t address_count)
     agent_driver_pass_answered(&d, 1000);
 }
 
-/* The line may be slow, or may have become slow since the last session. */
-TEST(every_address_gets_more_time_once_the_vote_is_lost)
-{
-    for (uint32_t address_count = 1; address_count <= 3; address_count++) {
-        granted_at(OURS, address_count);
-        agent_driver_event(&d, AGENT_EV_DISCONNECTED);
-        for (int round = 0; round < 10; round++) {
-            agent_driver_pass(&d, 101);
-            agent_driver_resolved(&d, address_count);
-            for (uint32_t address = 0; address < address_count; address++) {
-                bool has_vote = d.cast == AGENT_CAST_YES;
-                uint64_t waited_ms = time_out_attempt();
-
-                if (has_vote)
-                    assert_int_equal(waited_ms, 600);
-                if (round == 9)
-                    assert_int_equal(waited_ms, 1600);
-            }
-        }
-        agent_driver_fini(&d);
-    }
-}
-
 TEST(device_tries_the_next_address_after_half_a_lease_of_silence)
 {
     granted_at(OURS, 3);
     for (uint32_t next = 1; next <= 4; next++) {
         char expected[32];
 
-        snprintf(expected, sizeof(expected), "CLOSE; CONNECT %u", next % 3);
-        assert_null(strstr(agent_driver_pass(&d, 1249), "CLOSE"));
+        snprintf(expected, sizeof(expected), "CONNECT %u", next % 3);
+        assert_null(strstr(agent_driver_pass(&d, 1249), "CONNECT"));
         assert_string_equal(agent_driver_pass(&d, 1), expected);
         assert_int_equal(d.until_ms - d.now_ms, 1250);
         introduce();
@@ -159,7 +112,7 @@ TEST(device_waits_the_whole_lease_if_it_cannot_fail_over)
     agent_driver_fini(&d);
     /* An upstream arbiter would refuse a second connection as a duplicate node ID. */
     granted_at(!OURS, 2);
-    assert_null(strstr(agent_driver_pass(&d, 2499), "CLOSE"));
+    assert_null(strstr(agent_driver_pass(&d, 2499), "CONNECT"));
     agent_driver_fini(&d);
 }
 
@@ -280,7 +233,7 @@ TEST(paused_device_reads_pending_replies_before_failing_over)
     assert_string_equal(agent_driver_event(&d, AGENT_EV_TIME), "SEND ECHO_REQUEST");
     agent_driver_echo_reply(&d, d.echo_seq - 1);
     agent_driver_echo_reply(&d, d.echo_seq);
-    assert_null(strstr(agent_driver_pass(&d, 1249), "CLOSE"));
+    assert_null(strstr(agent_driver_pass(&d, 1249), "CONNECT"));
     agent_driver_fini(&d);
 }
 
@@ -368,7 +321,7 @@ TEST(last_known_address_is_used_when_dns_fails)
         assert_non_null(strstr(agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms), "RESOLVE a"));
         if (silent) {
             assert_string_equal(agent_driver_pass(&d, d.config.timing.attempt_ms - 1), "");
-            assert_string_equal(agent_driver_pass(&d, 1), "CLOSE; CONNECT 0");
+            assert_string_equal(agent_driver_pass(&d, 1), "CONNECT 0");
             assert_non_null(strstr(why(), "the name service does not answer"));
         } else {
             assert_string_equal(agent_driver_resolved(&d, 0), "CONNECT 0");
@@ -378,6 +331,7 @@ TEST(last_known_address_is_used_when_dns_fails)
         for (int i = 0; i < 2; i++) {
             agent_driver_event(&d, AGENT_EV_DISCONNECTED);
             assert_non_null(strstr(why(), "; at its last known address: "));
+            agent_driver_resolved(&d, 0); /* a silent lookup fails in the end */
             while (strstr(d.output, "RESOLVE a") == NULL)
                 agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
             assert_string_equal(agent_driver_resolved(&d, 0), "CONNECT 0");
@@ -415,46 +369,6 @@ TEST(status_distinguishes_a_refusing_arbiter_from_an_unreachable_one)
     }
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     assert_non_null(strstr(why(), "No: no arbiter can be reached ("));
-    agent_driver_fini(&d);
-}
-
-/*
- * Drops the connection, and returns how long the next attempt waits for DNS before it uses the old address.
- */
-static uint64_t lookup_is_waited_for_ms(void)
-{
-    uint64_t start_ms;
-
-    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
-    do
-        agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
-    while (strstr(d.output, "RESOLVE a") == NULL);
-    start_ms = d.now_ms;
-    do
-        agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
-    while (strstr(d.output, "CONNECT 0") == NULL);
-    return d.now_ms - start_ms;
-}
-
-/*
- * Once the vote is lost, every second attempt waits longer for DNS, since the arbiter may have a new address.
- */
-TEST(slow_dns_gets_more_time_once_the_vote_is_lost)
-{
-    uint64_t first_ms;
-    uint64_t second_ms;
-
-    granted_at(OURS, 1);
-    agent_driver_pass_answered(&d, 600);
-    for (int i = 0; i < 2; i++)
-        assert_int_equal(lookup_is_waited_for_ms(), d.config.timing.attempt_ms);
-    assert_int_equal(d.cast, AGENT_CAST_YES);
-    agent_driver_pass(&d, 2500);
-    assert_int_equal(d.cast, AGENT_CAST_NO);
-    first_ms = lookup_is_waited_for_ms();
-    second_ms = lookup_is_waited_for_ms();
-    assert_int_not_equal(first_ms, second_ms);
-    assert_int_equal(first_ms + second_ms, d.config.timing.attempt_ms + d.config.timing.connect_timeout_ms);
     agent_driver_fini(&d);
 }
 
@@ -521,16 +435,6 @@ TEST(heuristics_run_again_after_an_arbiter_change_or_a_corosync_restart)
     agent_driver_heuristics(&d, AGENT_RUN_MEMBERSHIP, WIRE_HEURISTICS_PASS);
     agent_driver_reconnect(&d);
     assert_non_null(strstr(d.output, "HEURISTICS"));
-    agent_driver_fini(&d);
-}
-
-TEST(node_without_the_vote_waits_longer_for_slow_dns)
-{
-    granted_at(OURS, 1);
-    agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
-    agent_driver_pass_answered(&d, 600);
-    assert_int_equal(lookup_is_waited_for_ms(), d.config.timing.attempt_ms);
-    assert_int_equal(lookup_is_waited_for_ms(), d.config.timing.connect_timeout_ms);
     agent_driver_fini(&d);
 }
 

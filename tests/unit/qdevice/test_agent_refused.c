@@ -72,7 +72,6 @@ FIXTURE(set_up, tear_down);
 static void end_attempt(enum outcome outcome)
 {
     struct agent_event end = {.type = AGENT_EV_DISCONNECTED,
-                              .conn = d.conn,
                               .u.disconnected = {.text = "closed", .obstacle = endings[outcome].obstacle}};
 
     if (endings[outcome].reached >= AGENT_SECURING) {

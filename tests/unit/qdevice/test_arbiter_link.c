@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Tests the device's connection to the arbiter, when it changes state between the actions of one step. */
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -13,12 +14,17 @@ static struct arbiter_link arbiter_link;
 static qb_loop_t *loop;
 static int listener;
 static unsigned connected, resolved;
+static struct agent_lookup found;
 
 static void on_event(void *context, struct agent_event *event)
 {
     (void)context;
     connected += event->type == AGENT_EV_CONNECTED;
     resolved += event->type == AGENT_EV_RESOLVED;
+    if (event->type == AGENT_EV_RESOLVED)
+        found = *event->u.resolved;
+    if (event->type == AGENT_EV_CONNECTED)
+        arbiter_link_adopt(&arbiter_link, event->conn);
     qb_loop_stop(loop);
 }
 
@@ -38,26 +44,31 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    arbiter_link_close(&arbiter_link, false);
+    arbiter_link_fini(&arbiter_link);
     qb_loop_destroy(loop);
     return 0;
 }
 
 FIXTURE(set_up, tear_down);
 
+/* Listens on the loopback address, and returns the port. */
+static uint16_t start_listener(void)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t size = sizeof(address);
+
+    listener = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, size), 0);
+    assert_int_equal(listen(listener, AGENT_ATTEMPTS_MAX), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &size), 0);
+    return ntohs(address.sin_port);
+}
+
 static void connect_to_listener(void)
 {
-    struct sockaddr_in *address = (struct sockaddr_in *)&arbiter_link.addresses.addresses[0];
-    socklen_t size = sizeof(*address);
     struct q_failure why;
 
-    *address = (struct sockaddr_in){.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    listener = socket(AF_INET, SOCK_STREAM, 0);
-    assert_int_equal(bind(listener, (struct sockaddr *)address, size), 0);
-    assert_int_equal(listen(listener, 1), 0);
-    assert_int_equal(getsockname(listener, (struct sockaddr *)address, &size), 0);
-    arbiter_link.addresses.count = 1;
-    assert_int_equal(arbiter_link_connect(&arbiter_link, 1, 0, &why), Q_OK);
+    assert_int_equal(arbiter_link_connect(&arbiter_link, 1, "127.0.0.1", start_listener(), &why), Q_OK);
     qb_loop_run(loop);
     assert_int_equal(connected, 1);
 }
@@ -92,13 +103,13 @@ TEST(numeric_address_is_resolved_without_a_lookup_process)
     struct q_failure why;
 
     for (unsigned i = 0; i < 2; i++) {
-        assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, addresses[i], 5403, 0, &why), Q_OK);
-        assert_int_equal(arbiter_link.resolver.pid, 0);
+        assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, 0, addresses[i], 0, &why), Q_OK);
+        assert_int_equal(arbiter_link.resolvers[0].pid, 0);
         assert_int_equal(resolved, i);
         qb_loop_run(loop);
         assert_int_equal(resolved, i + 1);
-        assert_int_equal(arbiter_link.addresses.count, 1);
-        assert_int_equal(arbiter_link.addresses.addresses[0].ss_family, i == 0 ? AF_INET : AF_INET6);
+        assert_int_equal(found.count, 1);
+        assert_string_equal(found.addresses[0].text, addresses[i]);
     }
 }
 
@@ -106,11 +117,36 @@ TEST(result_of_a_superseded_lookup_is_discarded)
 {
     struct q_failure why;
 
-    assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, "192.0.2.1", 5403, 0, &why), Q_OK);
-    arbiter_link_close(&arbiter_link, false);
-    assert_int_equal(arbiter_link_resolve(&arbiter_link, 2, "192.0.2.2", 5403, 0, &why), Q_OK);
+    assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, 0, "192.0.2.1", 0, &why), Q_OK);
+    arbiter_link_close(&arbiter_link, 1, false);
+    assert_int_equal(arbiter_link_resolve(&arbiter_link, 2, 1, "192.0.2.2", 0, &why), Q_OK);
     qb_loop_run(loop);
     assert_int_equal(resolved, 1);
-    assert_int_equal(((struct sockaddr_in *)&arbiter_link.addresses.addresses[0])->sin_addr.s_addr,
-                     inet_addr("192.0.2.2"));
+    assert_string_equal(found.addresses[0].text, "192.0.2.2");
+}
+
+static int open_descriptors(void)
+{
+    int count = 0;
+
+    for (int fd = 0; fd < 256; fd++)
+        count += fcntl(fd, F_GETFD) >= 0;
+    return count;
+}
+
+TEST(closed_attempts_leave_no_descriptor_and_no_event)
+{
+    uint16_t port = start_listener();
+    int before = open_descriptors();
+    struct q_failure why;
+
+    for (uint64_t conn = 1; conn <= AGENT_ATTEMPTS_MAX; conn++)
+        assert_int_equal(arbiter_link_connect(&arbiter_link, conn, "127.0.0.1", port, &why), Q_OK);
+    for (uint64_t conn = 1; conn < AGENT_ATTEMPTS_MAX; conn++)
+        arbiter_link_close(&arbiter_link, conn, false);
+    qb_loop_run(loop);
+    assert_int_equal(connected, 1);
+    assert_int_equal(arbiter_link.conn, AGENT_ATTEMPTS_MAX);
+    assert_int_equal(open_descriptors(), before + 1);
+    close(listener);
 }

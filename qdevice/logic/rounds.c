@@ -1,0 +1,514 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Decides when to look up the arbiter's name, and when to open TCP connections to its addresses. link.c takes
+ * over when one of them answers. See docs/spec/defects.md, device 8 to 10.
+ *
+ * A *round* looks up one host, and makes an *attempt* at each of its addresses. A pause follows, with
+ * exponential backoff and jitter, and then a round for the next host.
+ *
+ * No single timeout suits every site. An arbiter that returns must be found well within the lease, but a full
+ * uplink delays each packet by seconds. So attempts overlap, as in Happy Eyeballs (RFC 8305, section 5). A
+ * round waits only briefly for a lookup or an attempt, but leaves it open, and a late answer still counts.
+ *
+ * The rounds are suspended during the winner's handshake, and resume if that fails. They also run beside a
+ * session that has fallen silent, to find out whether another address of its host works.
+ */
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/base/array.h"
+#include "common/base/well_known.h"
+#include "qdevice/logic/agent_machine.h"
+
+/*
+ * A refused certificate stays refused until an administrator acts, and a handshake every second would cost
+ * tens of gigabytes a month. So after REFUSED_MS of nothing but refusals, the last host's round is followed
+ * by a pause of up to LONG_PAUSE_MS.
+ */
+#define REFUSED_MS 60000
+#define LONG_PAUSE_MS 15000
+
+/* ---- addresses ---- */
+
+bool endpoint_equal(const struct endpoint *one, const struct endpoint *other)
+{
+    return one->host == other->host && strcmp(one->address.text, other->address.text) == 0;
+}
+
+/* Returns the index of an address, or host->count if the host does not have that address. */
+static uint32_t index_of(const struct known_host *host, const struct agent_address *address)
+{
+    uint32_t i = 0;
+
+    while (i < host->count && strcmp(host->addresses[i].address.text, address->text) != 0)
+        i++;
+    return i;
+}
+
+/* Returns the entry of an endpoint, or NULL if the latest lookup of its host did not have its address. */
+static struct known_address *find_address(struct agent *a, const struct endpoint *endpoint)
+{
+    struct known_host *host = &a->rounds.hosts[endpoint->host];
+    uint32_t i = index_of(host, &endpoint->address);
+
+    return i < host->count ? &host->addresses[i] : NULL;
+}
+
+bool rounds_know(const struct agent *a, const struct endpoint *endpoint)
+{
+    const struct known_host *host = &a->rounds.hosts[endpoint->host];
+
+    return index_of(host, &endpoint->address) < host->count;
+}
+
+/* Returns the index of the next address that this round has to try, or AGENT_ADDRESSES_MAX. */
+static uint32_t next_due(const struct agent *a)
+{
+    const struct known_host *host = &a->rounds.hosts[a->host];
+
+    for (uint32_t i = 0; i < host->count; i++) {
+        uint32_t index = (a->rounds.first_address + i) % host->count;
+
+        if (host->addresses[index].is_due)
+            return index;
+    }
+    return AGENT_ADDRESSES_MAX;
+}
+
+static bool has_due_address(const struct agent *a)
+{
+    return next_due(a) < AGENT_ADDRESSES_MAX;
+}
+
+/* ---- attempts ---- */
+
+/* Removes the attempt with this number from the list, and copies it to *found. False if there is none. */
+static bool take_attempt(struct agent *a, uint64_t conn, struct attempt *found)
+{
+    for (size_t i = 0; i < a->rounds.attempt_count; i++) {
+        if (a->rounds.attempts[i].conn != conn)
+            continue;
+        *found = a->rounds.attempts[i];
+        ARRAY_REMOVE(a->rounds.attempts, a->rounds.attempt_count, i);
+        return true;
+    }
+    return false;
+}
+
+static void close_attempt(struct agent *a, size_t index)
+{
+    agent_act_close(a, a->rounds.attempts[index].conn, false);
+    ARRAY_REMOVE(a->rounds.attempts, a->rounds.attempt_count, index);
+}
+
+/* Closes the attempts at an endpoint, except for the `keep` oldest. */
+static void close_attempts_at(struct agent *a, const struct endpoint *endpoint, size_t keep)
+{
+    size_t seen = 0;
+
+    for (size_t i = 0; i < a->rounds.attempt_count;) {
+        if (endpoint_equal(&a->rounds.attempts[i].to, endpoint) && ++seen > keep)
+            close_attempt(a, i);
+        else
+            i++;
+    }
+}
+
+/*
+ * Closes attempts before another one starts, which limits the sockets and SYNs that a dead line costs. An
+ * address keeps its oldest attempt for connect_timeout, because on a slow line that one is answered first.
+ * The new attempt is for a line that has just returned, on which TCP would repeat the old SYN too late.
+ */
+static void make_room(struct agent *a, const struct endpoint *to)
+{
+    const struct rounds *r = &a->rounds;
+
+    while (r->attempt_count > 0 && a->now_ms - r->attempts[0].began_ms >= a->config.timing.connect_timeout_ms)
+        close_attempt(a, 0);
+    close_attempts_at(a, to, 1);
+    if (r->attempt_count == AGENT_ATTEMPTS_MAX)
+        close_attempt(a, 0);
+}
+
+/*
+ * Starts an attempt. If the address has answered its previous attempt, it gets twice the time that this took
+ * before the round moves on. Otherwise a nearer peer that fails every handshake would win every round.
+ */
+static void try_address(struct agent *a, struct known_address *known)
+{
+    const struct timing *timing = &a->config.timing;
+    struct rounds *r = &a->rounds;
+    struct attempt attempt = {.to = {a->host, known->address}, .began_ms = a->now_ms};
+    uint64_t expected_ms = MIN(2 * known->answer_ms, timing->connect_timeout_ms);
+
+    known->is_due = false;
+    known->answer_ms = 0;
+    if (a->link == AGENT_READY && endpoint_equal(&attempt.to, &a->peer)) {
+        r->next_ms = a->now_ms + timing->attempt_ms; /* the session serves as this address's attempt */
+        return;
+    }
+    make_room(a, &attempt.to);
+    attempt.conn = ++r->last_conn;
+    attempt.overdue_ms = a->now_ms + MAX(timing->attempt_ms, expected_ms);
+    r->attempts[r->attempt_count++] = attempt;
+    r->next_ms = a->now_ms + MAX(CONNECTION_ATTEMPT_DELAY_MS, expected_ms);
+    agent_act_connect(a, &attempt);
+}
+
+/* Returns when the next attempt becomes overdue, or AGENT_NEVER if the round waits for none. */
+static uint64_t next_overdue_ms(const struct agent *a)
+{
+    uint64_t at_ms = AGENT_NEVER;
+
+    for (size_t i = 0; i < a->rounds.attempt_count; i++)
+        at_ms = MIN(at_ms, a->rounds.attempts[i].overdue_ms);
+    return at_ms;
+}
+
+/* Reports the attempts that are overdue. They stay open, but the round no longer waits for them. */
+static void note_overdue_attempts(struct agent *a)
+{
+    struct rounds *r = &a->rounds;
+
+    for (struct attempt *attempt = r->attempts; attempt < r->attempts + r->attempt_count; attempt++) {
+        if (a->now_ms < attempt->overdue_ms)
+            continue;
+        attempt->overdue_ms = AGENT_NEVER;
+        r->pause_ms = a->config.timing.pause_ms_min; /* waiting for the answer was a long enough pause */
+        if (a->link == AGENT_IDLE)
+            problem_note(a, &attempt->to, PROBLEM_SILENCE, OBSTACLE_NETWORK, "it does not answer");
+    }
+}
+
+/* ---- refused certificates ---- */
+
+void rounds_note_refused_certificate(struct agent *a)
+{
+    a->rounds.refusals.addresses++;
+}
+
+void rounds_forget_refusals(struct agent *a)
+{
+    if (a->rounds.refusals.is_pausing)
+        a->rounds.next_ms = a->now_ms;
+    a->rounds.refusals = (struct agent_refusals){0};
+}
+
+/*
+ * Counts a host whose addresses have all failed. One refusal is enough, since another address of the same
+ * arbiter may have no route. In a group, however, that address may be the arbiter that serves this cluster.
+ */
+static void count_failed_host(struct agent *a)
+{
+    struct agent_refusals *refusals = &a->rounds.refusals;
+
+    a->rounds.failed++;
+    if (refusals->addresses == 0 || (a->group != 0 && refusals->addresses < a->rounds.hosts[a->host].count)) {
+        rounds_forget_refusals(a);
+        return;
+    }
+    if (refusals->hosts == 0)
+        refusals->since_ms = a->now_ms;
+    refusals->hosts++;
+    refusals->addresses = 0;
+}
+
+/*
+ * Returns whether a long pause is due. A node that still votes must reconnect before its right to do so ends.
+ */
+static bool needs_long_pause(const struct agent *a)
+{
+    if (vote_rides(a) || without_arbiter_may_vote(a))
+        return false;
+    return a->host == 0 && a->rounds.refusals.hosts >= a->config.host_count &&
+           a->now_ms - a->rounds.refusals.since_ms >= REFUSED_MS;
+}
+
+/* ---- the phases of a round ---- */
+
+static void enter_phase(struct agent *a, enum agent_link phase, uint64_t next_ms)
+{
+    a->rounds.phase = phase;
+    a->rounds.next_ms = next_ms;
+    a->rounds.refusals.is_pausing = false;
+}
+
+static void close_lookup(struct agent *a, struct known_host *host)
+{
+    if (host->lookup != 0)
+        agent_act_close(a, host->lookup, false);
+    host->lookup = 0;
+}
+
+/*
+ * Begins a round with a lookup, unless an earlier round's is still running. If the host's addresses are known,
+ * the lookup only gets a head start: they are nearly always still right, and a failing name service must not
+ * cost the vote. Without the head start, an old arbiter that still runs would beat a changed record.
+ */
+static void begin_round(struct agent *a)
+{
+    const struct timing *timing = &a->config.timing;
+    struct known_host *host = &a->rounds.hosts[a->host];
+    uint32_t wait_ms = host->count > 0 ? timing->attempt_ms : timing->connect_timeout_ms;
+
+    if (a->now_ms - host->lookup_began_ms >= timing->connect_timeout_ms)
+        close_lookup(a, host);
+    if (host->lookup == 0) {
+        host->lookup = ++a->rounds.last_conn;
+        host->lookup_began_ms = a->now_ms;
+        agent_act_resolve(a, host->lookup);
+    }
+    enter_phase(a, AGENT_RESOLVING, host->lookup_began_ms + wait_ms);
+}
+
+/* Begins to try all known addresses of the host, starting at the index `first`. */
+static void begin_attempts(struct agent *a, uint32_t first)
+{
+    struct known_host *host = &a->rounds.hosts[a->host];
+
+    for (uint32_t i = 0; i < host->count; i++)
+        host->addresses[i].is_due = true;
+    a->rounds.first_address = first;
+    enter_phase(a, AGENT_CONNECTING, a->now_ms);
+}
+
+/* Continues after a failed or slow lookup, with the host's last known addresses if there are any. */
+static void do_without_lookup(struct agent *a)
+{
+    if (a->rounds.hosts[a->host].count > 0)
+        agent_act_note(a, LOG_DEBUG, "arbiter %s: trying the address that its name last resolved to",
+                       a->hosts[a->host]);
+    begin_attempts(a, 0);
+}
+
+/* Returns a random time between half and all of pause_ms, so that nodes do not all reconnect at once. */
+static uint64_t jittered(const struct agent *a, uint32_t pause_ms)
+{
+    return pause_ms / 2 + a->random % (pause_ms / 2 + 1) + 1;
+}
+
+/* Ends a round that has brought no session. The hosts of a group are first tried without pauses. */
+static void end_round(struct agent *a)
+{
+    struct rounds *r = &a->rounds;
+
+    if (a->link == AGENT_READY) { /* no other host is tried beside a session */
+        enter_phase(a, AGENT_IDLE, a->now_ms + jittered(a, a->config.timing.pause_ms_min));
+        return;
+    }
+    count_failed_host(a);
+    a->host = (a->host + 1) % a->config.host_count;
+    if (a->group != 0 && r->failed < a->config.host_count) {
+        begin_round(a);
+    } else if (needs_long_pause(a)) {
+        enter_phase(a, AGENT_IDLE, a->now_ms + MIN(jittered(a, LONG_PAUSE_MS), LONG_PAUSE_MS));
+        r->refusals.is_pausing = true;
+    } else {
+        enter_phase(a, AGENT_IDLE, a->now_ms + jittered(a, r->pause_ms));
+        r->pause_ms = MIN(r->pause_ms * 2, a->config.timing.pause_ms_max);
+    }
+}
+
+uint64_t rounds_deadline_ms(const struct agent *a)
+{
+    uint64_t overdue_ms = next_overdue_ms(a);
+
+    if (link_is_in_handshake(a) || a->shutting_down)
+        return AGENT_NEVER;
+    if (a->rounds.phase == AGENT_CONNECTING && !has_due_address(a) && overdue_ms != AGENT_NEVER)
+        return overdue_ms;
+    return MIN(a->rounds.next_ms, overdue_ms);
+}
+
+void rounds_advance(struct agent *a)
+{
+    while (a->now_ms >= rounds_deadline_ms(a)) {
+        if (a->now_ms >= next_overdue_ms(a)) {
+            note_overdue_attempts(a);
+        } else if (a->rounds.phase == AGENT_IDLE) {
+            begin_round(a);
+        } else if (a->rounds.phase == AGENT_RESOLVING) {
+            problem_on_failed_lookup(a, a->host, NULL);
+            do_without_lookup(a);
+        } else if (has_due_address(a)) {
+            try_address(a, &a->rounds.hosts[a->host].addresses[next_due(a)]);
+        } else {
+            end_round(a);
+        }
+    }
+}
+
+/* ---- starting and stopping ---- */
+
+static void reset_backoff(struct agent *a)
+{
+    a->rounds.failed = 0;
+    a->rounds.pause_ms = a->config.timing.pause_ms_min;
+}
+
+void rounds_start(struct agent *a)
+{
+    reset_backoff(a);
+    begin_round(a);
+    rounds_advance(a);
+}
+
+void rounds_start_after_pause(struct agent *a)
+{
+    reset_backoff(a);
+    enter_phase(a, AGENT_IDLE, a->now_ms + jittered(a, a->rounds.pause_ms));
+}
+
+void rounds_start_at_next_address(struct agent *a)
+{
+    reset_backoff(a);
+    begin_attempts(a, index_of(&a->rounds.hosts[a->host], &a->peer.address) + 1);
+    rounds_advance(a);
+}
+
+void rounds_resume(struct agent *a)
+{
+    enter_phase(a, AGENT_CONNECTING, a->now_ms);
+    rounds_advance(a);
+}
+
+/* Closes all attempts and lookups, and forgets how fast the addresses have answered. */
+static void close_all(struct agent *a)
+{
+    while (a->rounds.attempt_count > 0)
+        close_attempt(a, 0);
+    for (struct known_host *host = a->rounds.hosts; host < a->rounds.hosts + AGENT_HOSTS_MAX; host++) {
+        close_lookup(a, host);
+        for (uint32_t i = 0; i < host->count; i++)
+            host->addresses[i].answer_ms = 0;
+    }
+}
+
+void rounds_stop(struct agent *a)
+{
+    close_all(a);
+    rounds_forget_refusals(a);
+    enter_phase(a, AGENT_IDLE, AGENT_NEVER);
+}
+
+void rounds_forget_addresses(struct agent *a)
+{
+    close_all(a);
+    memset(a->rounds.hosts, 0, sizeof(a->rounds.hosts));
+}
+
+bool rounds_are_running(const struct agent *a)
+{
+    return a->rounds.next_ms != AGENT_NEVER;
+}
+
+bool rounds_have_untried(const struct agent *a)
+{
+    if (a->rounds.failed >= a->config.host_count)
+        return false;
+    return a->rounds.failed + 1 < a->config.host_count || has_due_address(a) ||
+           next_overdue_ms(a) != AGENT_NEVER;
+}
+
+/* ---- events ---- */
+
+/*
+ * Replaces a host's addresses with the result of a lookup. Addresses are matched by value, because name
+ * servers rotate and repeat them. Returns whether any address is new.
+ */
+static bool take_addresses(struct known_host *host, const struct agent_lookup *result)
+{
+    const struct known_host former = *host;
+    bool has_new = false;
+
+    host->count = 0;
+    for (uint32_t i = 0; i < result->count; i++) {
+        const struct agent_address *address = &result->addresses[i];
+        uint32_t former_index = index_of(&former, address);
+
+        if (index_of(host, address) < host->count)
+            continue;
+        if (former_index < former.count) {
+            host->addresses[host->count++] = former.addresses[former_index];
+        } else {
+            host->addresses[host->count++] = (struct known_address){.address = *address, .is_due = true};
+            has_new = true;
+        }
+    }
+    return has_new;
+}
+
+/* Applies a successful lookup. An old arbiter may still run at a removed address, so that must not win. */
+static void on_addresses(struct agent *a, size_t host, const struct agent_lookup *result)
+{
+    struct rounds *r = &a->rounds;
+    bool has_new = take_addresses(&r->hosts[host], result);
+
+    for (size_t i = r->attempt_count; i-- > 0;) {
+        if (!rounds_know(a, &r->attempts[i].to))
+            close_attempt(a, i);
+    }
+    problem_on_addresses(a, host);
+    if (host != a->host)
+        return;
+    if (!link_is_in_handshake(a) && (r->phase == AGENT_RESOLVING || has_new))
+        begin_attempts(a, 0);
+    if (link_is_in_handshake(a) && !rounds_know(a, &a->peer))
+        link_drop(a, OBSTACLE_NETWORK, "its name no longer resolves to %s", a->peer.address.text);
+}
+
+void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result)
+{
+    size_t host = 0;
+
+    while (host < a->config.host_count && a->rounds.hosts[host].lookup != conn)
+        host++;
+    if (conn == 0 || host == a->config.host_count)
+        return;
+    a->rounds.hosts[host].lookup = 0;
+    if (result->count > 0) {
+        on_addresses(a, host, result);
+    } else {
+        problem_on_failed_lookup(a, host, result->text);
+        if (host == a->host && a->rounds.phase == AGENT_RESOLVING)
+            do_without_lookup(a);
+    }
+    rounds_advance(a);
+}
+
+void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate)
+{
+    struct known_address *known;
+    struct attempt attempt;
+
+    if (!take_attempt(a, conn, &attempt))
+        return;
+    close_attempts_at(a, &attempt.to, 0);
+    known = find_address(a, &attempt.to);
+    known->answer_ms = a->now_ms - attempt.began_ms;
+    /* An address that comes second gets another attempt if the winner's handshake fails. */
+    known->is_due = link_is_in_handshake(a);
+    if (!link_can_adopt(a, known->answer_ms)) {
+        agent_act_close(a, conn, false);
+        rounds_advance(a);
+        return;
+    }
+    enter_phase(a, AGENT_CONNECTING, a->now_ms);
+    link_adopt(a, &attempt, has_certificate);
+}
+
+void rounds_on_failed(struct agent *a, uint64_t conn, enum obstacle obstacle, const char *text)
+{
+    enum problem_rank rank = obstacle == OBSTACLE_PORT ? PROBLEM_NO_ARBITER : PROBLEM_NO_ROUTE;
+    struct attempt attempt;
+
+    if (!take_attempt(a, conn, &attempt))
+        return;
+    if (obstacle == OBSTACLE_PORT)
+        find_address(a, &attempt.to)->answer_ms = a->now_ms - attempt.began_ms;
+    if (a->link == AGENT_IDLE)
+        problem_note(a, &attempt.to, rank, obstacle, text);
+    if (a->rounds.phase == AGENT_CONNECTING && conn == a->rounds.last_conn)
+        a->rounds.next_ms = a->now_ms; /* the next address need not wait for this one */
+    rounds_advance(a);
+}
