@@ -28,6 +28,8 @@ struct process {
     char device_name[VOTER_DEVICE_NAME_SIZE];
     char lock_file[PATH_MAX];
     struct voting voting;
+    bool has_new_command; /* a command has arrived that serve() has yet to answer */
+    bool must_exit;       /* if this arrives between two polls, a NO that is due is still cast first */
     bool attached;
     votequorum_handle_t handle;
     struct voting_report report;
@@ -145,34 +147,6 @@ static int core_fd(const struct process *process)
     return fd;
 }
 
-/*
- * Finds the next poll that is due, and attaches to the core if necessary. Attaching blocks while the core
- * hangs, so the poll is chosen again afterwards.
- */
-static bool next_poll(struct process *process, struct voting_poll *poll)
-{
-    if (!voting_next_poll(&process->voting, clock_monotonic_ms(), poll))
-        return false;
-    if (process->attached || attach(process) != CS_OK)
-        return true;
-    return voting_next_poll(&process->voting, clock_monotonic_ms(), poll);
-}
-
-/* Makes all polls that are due. Returns true if there were any. */
-static bool vote(struct process *process)
-{
-    struct voting_poll poll;
-    bool any = false;
-
-    /* Learn the newest ring first, so that a NO of the voter's own names the right ring. */
-    look_at_core(process);
-    while (next_poll(process, &poll)) {
-        voting_on_polled(&process->voting, &poll, cast(process, &poll), clock_monotonic_ms());
-        any = true;
-    }
-    return any;
-}
-
 /* ---- the agent ---- */
 
 static void report(struct process *process)
@@ -186,27 +160,26 @@ static void report(struct process *process)
     (void)!send(process->fd, &process->report, sizeof(process->report), MSG_NOSIGNAL);
 }
 
-/* Reads all pending commands. True if there were any. */
-static bool take_commands(struct process *process)
+/* Reads all pending commands. */
+static void take_commands(struct process *process)
 {
-    bool any = false;
-
-    for (;;) {
+    while (process->fd >= 0 && !process->must_exit) {
         struct voting_command command;
         ssize_t size = recv(process->fd, &command, sizeof(command), MSG_DONTWAIT);
 
         if (size == (ssize_t)sizeof(command)) {
             if (command.end)
-                _exit(0);
-            voting_on_command(&process->voting, &command, clock_monotonic_ms());
-            any = true;
+                process->must_exit = true;
+            else
+                voting_on_command(&process->voting, &command, clock_monotonic_ms());
+            process->has_new_command = true;
             continue;
         }
         if (size < 0 && (errno == EAGAIN || errno == EINTR))
-            return any;
+            return;
         close(process->fd);
         process->fd = -1;
-        return any;
+        voting_on_agent_gone(&process->voting);
     }
 }
 
@@ -230,6 +203,44 @@ static void follow_rings(struct process *process)
         (void)attach(process);
 }
 
+/*
+ * Finds the next poll that is due. Any call into the core may have blocked for seconds, so this first catches
+ * up: with the rings, so that a NO of the voter's own names the right one, and with the commands, which may
+ * have renewed the lease meanwhile. Neither waits, so a NO that is due is not delayed.
+ */
+static bool find_due_poll(struct process *process, struct voting_poll *poll)
+{
+    look_at_core(process);
+    take_commands(process);
+    return voting_next_poll(&process->voting, clock_monotonic_ms(), poll);
+}
+
+/*
+ * Finds the next poll that is due, and attaches to the core if necessary. Attaching blocks while the core
+ * hangs, so the poll is chosen again afterwards.
+ */
+static bool next_poll(struct process *process, struct voting_poll *poll)
+{
+    if (!find_due_poll(process, poll))
+        return false;
+    if (process->attached || attach(process) != CS_OK)
+        return true;
+    return find_due_poll(process, poll);
+}
+
+/* Makes all polls that are due. Returns true if there were any. */
+static bool vote(struct process *process)
+{
+    struct voting_poll poll;
+    bool any = false;
+
+    while (next_poll(process, &poll)) {
+        voting_on_polled(&process->voting, &poll, cast(process, &poll), clock_monotonic_ms());
+        any = true;
+    }
+    return any;
+}
+
 static void serve(struct process *process)
 {
     while (process->fd >= 0) {
@@ -237,9 +248,13 @@ static void serve(struct process *process)
                                 {.fd = core_fd(process), .events = POLLIN}};
         bool updated;
 
-        if (poll(fds, 2, time_left_ms(process)) < 0 && errno != EINTR)
+        if (!process->has_new_command && poll(fds, 2, time_left_ms(process)) < 0 && errno != EINTR)
             return;
-        updated = fds[0].revents != 0 && take_commands(process);
+        take_commands(process);
+        if (process->must_exit)
+            _exit(0);
+        updated = process->has_new_command;
+        process->has_new_command = false;
         if (process->fd < 0)
             return;
         if (updated)

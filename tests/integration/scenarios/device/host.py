@@ -80,3 +80,17 @@ def test_device_one_cpu__votes_beside_a_spinning_core(lab, role, nodes):
     cluster.partition(winners, losers)
     cluster.wait_quorate(winners, not_quorate=losers, deadline_s=25)
     cluster.check_quorate_since(winners, start)
+
+
+def test_device_core_stalls_on_survivor__no_needless_no_on_waking(lab):
+    """The core stalls for longer than the lease that the voter knew of, but the agent has renewed that meanwhile."""
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    cluster.nodes[2].power_off()
+    cluster.wait_quorate([1])
+    start = now_ns()
+    node.corosync.signal(signal.SIGSTOP)
+    pause_ms(7000)
+    node.corosync.signal(signal.SIGCONT)
+    cluster.hold("the core has stalled", [1], 3)
+    assert all(belief.quorate for belief in node.watch.update().beliefs if belief.since_ns > start)
