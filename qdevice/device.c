@@ -667,13 +667,17 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
 
 static void stop(struct device *device)
 {
+    const struct supervisor *supervisor = &device->voter.supervisor;
     struct pid_lock_trace directory;
 
     control_server_free(device->control);
     arbiter_link_fini(&device->link);
     group_leave(&device->group);
-    /* Do not unregister from a hung core, which would never answer. */
-    core_free(device->core, !device->voter.supervisor.core_hung);
+    /*
+     * Do not unregister from a hung core, which would never answer. But if no successor could be forked to
+     * test the core, it may be the voter that hangs, and only unregistering ends its vote.
+     */
+    core_free(device->core, !supervisor->core_hung || supervisor->fork_has_failed);
     voter_watch_stop(&device->voter, VOTER_END_MS);
     prober_stop(&device->prober);
     heuristics_free(device->heuristics);

@@ -21,6 +21,11 @@ void supervisor_init(struct supervisor *s)
     *s = (struct supervisor){0};
 }
 
+static bool is_no_due(const struct supervisor *s)
+{
+    return s->report.sequence < s->withdrawal;
+}
+
 /* Returns how long to wait for the voter's answer, from owes_since_ms on, before starting a new successor. */
 static uint32_t voter_timeout_ms(const struct supervisor *s)
 {
@@ -30,11 +35,13 @@ static uint32_t voter_timeout_ms(const struct supervisor *s)
      */
     uint32_t calm_ms = MIN(CALM_TIMEOUT_MS, s->command.device_timeout_ms / 4);
 
+    if (s->fork_has_failed && is_no_due(s))
+        return 0;
     if (s->waited_ms >= HUNG_MS)
         return HUNG_MS;
     if (s->waited_ms > 0) /* the timeout grows while successors do not help */
         return MIN(s->waited_ms + URGENT_TIMEOUT_MS, HUNG_MS - s->waited_ms);
-    if (s->report.sequence < s->withdrawal || calm_ms < URGENT_TIMEOUT_MS)
+    if (is_no_due(s) || calm_ms < URGENT_TIMEOUT_MS)
         return URGENT_TIMEOUT_MS;
     return calm_ms;
 }
@@ -57,6 +64,7 @@ static void end_successor(struct supervisor *s, struct supervisor_actions *out)
 {
     out->end_successor = s->has_successor;
     s->has_successor = false;
+    s->fork_has_failed = false;
 }
 
 static void hand_over(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
@@ -64,6 +72,7 @@ static void hand_over(struct supervisor *s, uint64_t now_ms, struct supervisor_a
     out->start_successor = !s->has_successor;
     out->hand_over = true;
     s->has_successor = false;
+    s->fork_has_failed = false;
     s->owes_since_ms = 0;
     s->command.poll = true;
     if (s->command.sequence != 0)
@@ -109,6 +118,15 @@ static void on_voter_timeout(struct supervisor *s, uint64_t now_ms, struct super
         set_hung(s, true, out);
 }
 
+static void on_fork_failed(struct supervisor *s, struct supervisor_actions *out)
+{
+    bool was_spare = s->has_successor; /* otherwise it was to replace a dead voter at once */
+
+    out->give_up = !was_spare || is_no_due(s);
+    s->has_successor = false;
+    s->fork_has_failed = true;
+}
+
 struct supervisor_actions supervisor_step(struct supervisor *s, const struct supervisor_event *event)
 {
     struct supervisor_actions out = {0};
@@ -131,6 +149,9 @@ struct supervisor_actions supervisor_step(struct supervisor *s, const struct sup
         break;
     case SUPERVISOR_EV_SUCCESSOR_FAILED:
         end_successor(s, &out);
+        break;
+    case SUPERVISOR_EV_FORK_FAILED:
+        on_fork_failed(s, &out);
         break;
     case SUPERVISOR_EV_TIME:
         if (event->now_ms < supervisor_deadline_ms(s))

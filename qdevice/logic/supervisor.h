@@ -17,6 +17,9 @@
  * may normally be silent for 1.5 s. While it has a NO to cast, the limit is 100 ms, because the arbiter
  * expects that NO within hold_ms. Silence from before the NO counts towards that limit.
  *
+ * If a successor cannot be forked, the old voter may still recover, so the fork is retried. But if a NO is
+ * due by then, or the voter has died, nobody may be left to end the vote. The device then has to unregister.
+ *
  * While votequorum refuses the voter's polls, the device is registered again, at most once a second.
  */
 #ifndef QUORATE_QDEVICE_LOGIC_SUPERVISOR_H
@@ -33,6 +36,7 @@ enum supervisor_event_type {
     SUPERVISOR_EV_VOTER_DIED,
     SUPERVISOR_EV_SUCCESSOR_ATTACHED, /* the successor has connected to votequorum */
     SUPERVISOR_EV_SUCCESSOR_FAILED,   /* the successor cannot connect, or has died */
+    SUPERVISOR_EV_FORK_FAILED,        /* start_successor has failed */
     SUPERVISOR_EV_TIME
 };
 
@@ -45,6 +49,7 @@ struct supervisor_event {
 
 /* What the shell must do after a step, in this order. */
 struct supervisor_actions {
+    bool give_up;       /* unregister from votequorum, and exit */
     uint32_t silent_ms; /* if not 0, log that the voter has been silent for this long */
     bool shut_out;      /* log that the core refuses the voter's connection */
     bool end_successor;
@@ -60,6 +65,7 @@ struct supervisor {
     struct voting_command command; /* the newest command for the voter */
     struct voting_report report;   /* the voter's newest report */
     bool has_successor;
+    bool fork_has_failed; /* the voter is silent, and its latest successor could not be forked */
     bool core_hung;
     uint32_t waited_ms;         /* the sum of the timeouts that have expired since the voter last answered */
     uint64_t withdrawal;        /* the sequence number of the newest command to poll NO */

@@ -117,6 +117,23 @@ static void watch_successor(struct voter_watch *watch)
     qb_loop_poll_add(watch->loop, QB_LOOP_HIGH, watch->successor.fd, POLLIN, watch, on_successor);
 }
 
+/* Forks a successor. Returns false if that has failed, and the device cannot go on without one. */
+static bool start_successor(struct voter_watch *watch, uint64_t now_ms)
+{
+    struct supervisor_event failure = {.type = SUPERVISOR_EV_FORK_FAILED, .now_ms = now_ms};
+
+    if (voter_start(&watch->successor, watch->device_name, watch->lock_file) == Q_OK)
+        return true;
+    if (supervisor_step(&watch->supervisor, &failure).give_up) {
+        log_line(LOG_CRIT, "The voter cannot be started: %s", strerror(errno));
+        return false;
+    }
+    if (!watch->supervisor.core_hung)
+        log_line(LOG_WARNING, "A spare voter cannot be started: %s. Keeping the present one",
+                 strerror(errno));
+    return true;
+}
+
 static void step(struct voter_watch *watch, struct supervisor_event event)
 {
     struct supervisor_actions act;
@@ -131,8 +148,7 @@ static void step(struct voter_watch *watch, struct supervisor_event event)
         condition_clear(CONDITION_VOTER);
     if (act.end_successor)
         end_voter(watch, &watch->successor);
-    if (act.start_successor && voter_start(&watch->successor, watch->device_name, watch->lock_file) != Q_OK) {
-        log_line(LOG_CRIT, "The voter cannot be started: %s", strerror(errno));
+    if (act.start_successor && !start_successor(watch, event.now_ms)) {
         watch->handlers->on_failed(watch->context);
         return;
     }
@@ -141,13 +157,13 @@ static void step(struct voter_watch *watch, struct supervisor_event event)
         watch->voter = watch->successor;
         watch->successor = VOTER_NONE;
         watch_voter(watch);
-    } else if (act.start_successor) {
+    } else if (act.start_successor && watch->supervisor.has_successor) {
         watch_successor(watch);
     }
     if (act.send)
         send_command(watch);
     /* Log only now, so that logging cannot delay the actions. */
-    if (act.silent_ms != 0)
+    if (act.silent_ms != 0 && watch->supervisor.has_successor)
         log_line(LOG_INFO, "The voter has not answered for %u ms: starting another", act.silent_ms);
     if (event.type == SUPERVISOR_EV_SUCCESSOR_ATTACHED)
         log_line(LOG_WARNING, "The voter was stopped or stuck, and has been replaced");

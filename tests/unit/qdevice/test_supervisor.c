@@ -206,3 +206,45 @@ TEST(voter_has_the_latest_command_after_any_sequence_of_events)
 
     explore(&w, 7);
 }
+
+/* Lets the next successor's fork fail, and returns whether the device gives up. */
+static bool fail_next_fork(struct world *w)
+{
+    while (!pass_time(w).start_successor)
+        continue;
+    w->has_successor = false;
+    return happen(w, SUPERVISOR_EV_FORK_FAILED).give_up;
+}
+
+TEST(failed_fork_of_a_spare_voter_is_retried_until_a_no_is_due)
+{
+    for (int failures = 1; failures < 5; failures++) {
+        struct world w = casting_yes();
+        uint64_t due_ms;
+
+        for (int i = 0; i < failures; i++)
+            assert_false(fail_next_fork(&w));
+        due_ms = w.now_ms;
+        tell(&w, AGENT_CAST_NO);
+        assert_true(fail_next_fork(&w));
+        assert_int_equal(w.now_ms, due_ms);
+    }
+}
+
+TEST(voter_that_answers_after_a_failed_fork_gets_the_usual_time_for_a_no)
+{
+    struct world w = casting_yes();
+
+    assert_false(fail_next_fork(&w));
+    answer(&w, true);
+    tell(&w, AGENT_CAST_NO);
+    assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + TIMING_HOLD_MS / 2);
+}
+
+TEST(failed_fork_is_fatal_if_the_voter_has_died)
+{
+    struct world w = casting_yes();
+
+    assert_true(happen(&w, SUPERVISOR_EV_VOTER_DIED).start_successor);
+    assert_true(happen(&w, SUPERVISOR_EV_FORK_FAILED).give_up);
+}

@@ -6,7 +6,7 @@ import signal
 
 import pytest
 
-from lab.our_device import helper, leases_ended, our_cluster, wait_cast
+from lab.our_device import check_no_overlap, helper, leases_ended, our_cluster, split, wait_cast
 from lab.wait import now_ns, pause_ms, wait_for
 
 from .. import ANY_CORE
@@ -94,3 +94,60 @@ def test_device_core_stalls_on_survivor__no_needless_no_on_waking(lab):
     node.corosync.signal(signal.SIGCONT)
     cluster.hold("the core has stalled", [1], 3)
     assert all(belief.quorate for belief in node.watch.update().beliefs if belief.since_ns > start)
+
+
+def _fail_forks(node):
+    calls = "clone,clone3"
+    tracer = node.host.start(
+        [
+            "/usr/bin/chrt",
+            "1",
+            "/usr/bin/strace",
+            f"--trace={calls}",
+            f"--inject={calls}:error=EAGAIN",
+            "-p",
+            node.device.pid,
+        ]
+    )
+    wait_for("strace", lambda: "attached" in tracer.text(), 20)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_fork_fails_in_stall__old_voter_goes_on(lab):
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    start = split(cluster, 1, 2)
+    voter = helper(node, "qdevice-voter")
+    _fail_forks(node)
+    node.corosync.signal(signal.SIGSTOP)
+    wait_for("the failed fork", lambda: "voter cannot be started" in node.device.text(), 10)
+    node.corosync.signal(signal.SIGCONT)
+    cluster.hold("the core has stalled", [1], 3)
+    cluster.check_quorate_since([1], start)
+    assert helper(node, "qdevice-voter") == voter
+
+
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "fate, is_split_first, nodes",
+    [
+        pytest.param("SIGSTOP", True, 2, marks=pytest.mark.ci),
+        ("SIGSTOP", False, 2),
+        ("SIGKILL", True, 2),
+        ("SIGSTOP", True, 4),
+    ],
+)
+def test_device_fork_fails_without_voter__vote_does_not_outlive_the_lease(lab, fate, is_split_first, nodes):
+    _, cluster = our_cluster(lab, nodes=nodes)
+    ids, node = list(cluster.nodes), cluster.nodes[1]
+    holders, rivals = ids[: nodes // 2], ids[nodes // 2 :]
+    wait_cast(node, "yes")
+    _fail_forks(node)
+    cluster.partition(holders, rivals)
+    if is_split_first:
+        cluster.wait_quorate(holders, not_quorate=rivals)
+    os.kill(helper(node, "qdevice-voter"), signal.Signals[fate])
+    cluster.block_arbiter(*holders)
+    cluster.wait_quorate(rivals, not_quorate=holders)
+    check_no_overlap(lab)
+    assert node.device.wait(20) == 1
