@@ -216,28 +216,6 @@ static void read_own_address(cmap_handle_t cmap, struct core_facts *core)
     snprintf(core->loopback_address, FACTS_TEXT_SIZE, "%.*s", (int)strcspn(at + 3, ")"), at + 3);
 }
 
-/* ---- votes ---- */
-
-static void on_members(votequorum_handle_t votequorum, uint64_t context, votequorum_ring_id_t ring,
-                       uint32_t count, uint32_t ids[])
-{
-    struct core_facts *core;
-
-    (void)context;
-    (void)count;
-    (void)ids;
-    if (votequorum_context_get(votequorum, (void **)&core) == CS_OK)
-        snprintf(core->ring_id, sizeof(core->ring_id), "%" PRIx32 ".%" PRIx64, ring.nodeid, ring.seq);
-}
-
-static void read_votes(votequorum_handle_t votequorum, struct core_facts *core)
-{
-    if (votequorum_context_set(votequorum, core) == CS_OK &&
-        votequorum_trackstart(votequorum, 0, CS_TRACK_CURRENT) == CS_OK)
-        (void)votequorum_dispatch(votequorum, CS_DISPATCH_ALL);
-    gather_votes(votequorum, core);
-}
-
 /* Drops the nodes that are neither configured nor members. Corosync remembers every node that it has seen. */
 static void drop_removed_nodes(struct core_facts *core)
 {
@@ -346,26 +324,75 @@ static struct {
     bool has_cmap, has_statistics, has_votequorum;
     cmap_handle_t cmap, statistics;
     votequorum_handle_t votequorum;
+    votequorum_ring_id_t ring; /* the newest ring that votequorum has reported */
 } corosync;
 
-static void disconnect(void)
+static void disconnect_cmap(void)
 {
     if (corosync.has_cmap)
         cmap_finalize(corosync.cmap);
     if (corosync.has_statistics)
         cmap_finalize(corosync.statistics);
-    if (corosync.has_votequorum)
-        votequorum_finalize(corosync.votequorum);
-    corosync.has_cmap = corosync.has_statistics = corosync.has_votequorum = false;
+    corosync.has_cmap = corosync.has_statistics = false;
 }
 
+static void disconnect(void)
+{
+    disconnect_cmap();
+    if (corosync.has_votequorum)
+        votequorum_finalize(corosync.votequorum);
+    corosync.has_votequorum = false;
+    corosync.ring = (votequorum_ring_id_t){0};
+}
+
+/*
+ * Notes the present ring, and closes any cmap connection that is older. While a new ring waits for the
+ * device's vote, a request on such a connection makes upstream's core spin at real-time priority
+ * (docs/spec/defects.md, "The upstream core"). On one CPU, that starves the heuristics on which the vote
+ * depends.
+ */
+static void on_ring(votequorum_handle_t votequorum, uint64_t context, votequorum_ring_id_t ring,
+                    uint32_t count, uint32_t ids[])
+{
+    (void)votequorum;
+    (void)context;
+    (void)count;
+    (void)ids;
+    if (ring.nodeid != corosync.ring.nodeid || ring.seq != corosync.ring.seq)
+        disconnect_cmap();
+    corosync.ring = ring;
+}
+
+/* Asks for the present ring, which votequorum reports even while the ring waits for a vote. */
+static void ask_for_ring(void)
+{
+    if (corosync.has_votequorum && votequorum_trackstart(corosync.votequorum, 0, CS_TRACK_CURRENT) == CS_OK)
+        (void)votequorum_dispatch(corosync.votequorum, CS_DISPATCH_ALL);
+}
+
+/* Connects to votequorum, if there is one. Returns false if another user's process is posing as it. */
+static bool connect_votequorum(void)
+{
+    votequorum_callbacks_t callbacks = {.votequorum_nodelist_notify_fn = on_ring};
+
+    corosync.has_votequorum = qb_listener_check("votequorum", NULL) == Q_OK &&
+                              votequorum_initialize(&corosync.votequorum, &callbacks) == CS_OK;
+    if (corosync.has_votequorum && qb_connections_check("votequorum", NULL, NULL) != Q_OK)
+        return false;
+    ask_for_ring();
+    return true;
+}
+
+/* Opens the connections that are missing or outdated. After a failure, the caller must disconnect(). */
 static enum source connect_all(void)
 {
-    votequorum_callbacks_t callbacks = {.votequorum_nodelist_notify_fn = on_members};
     uint64_t own_id;
 
+    ask_for_ring();
     if (corosync.has_cmap && !find_number(corosync.cmap, "runtime.votequorum.this_node_id", &own_id))
         disconnect();
+    if (!corosync.has_votequorum && !connect_votequorum())
+        return SOURCE_ABSENT;
     if (!corosync.has_cmap) {
         cs_error_t error =
             qb_listener_check("cmap", NULL) == Q_OK ? cmap_initialize(&corosync.cmap) : CS_ERR_LIBRARY;
@@ -376,13 +403,9 @@ static enum source connect_all(void)
     }
     if (!corosync.has_statistics)
         corosync.has_statistics = cmap_initialize_map(&corosync.statistics, CMAP_MAP_STATS) == CS_OK;
-    if (!corosync.has_votequorum)
-        corosync.has_votequorum = votequorum_initialize(&corosync.votequorum, &callbacks) == CS_OK;
-    if (qb_connections_check("cmap", NULL, NULL) == Q_OK &&
-        (!corosync.has_votequorum || qb_connections_check("votequorum", NULL, NULL) == Q_OK))
-        return SOURCE_ANSWERS;
-    disconnect(); /* another user's process is posing as corosync */
-    return SOURCE_ABSENT;
+    if (qb_connections_check("cmap", NULL, NULL) != Q_OK)
+        return SOURCE_ABSENT; /* another user's process is posing as corosync */
+    return SOURCE_ANSWERS;
 }
 
 /* ---- entry point ---- */
@@ -396,6 +419,7 @@ void gather_core(struct facts *facts)
 
     *core = (struct core_facts){0};
     if (state != SOURCE_ANSWERS) {
+        disconnect();
         core->state = state;
         return;
     }
@@ -414,7 +438,10 @@ void gather_core(struct facts *facts)
     read_settings(cmap, &core->settings);
     read_nodes(cmap, core);
     if (corosync.has_votequorum)
-        read_votes(corosync.votequorum, core);
+        gather_votes(corosync.votequorum, core);
+    if (corosync.ring.seq != 0)
+        snprintf(core->ring_id, sizeof(core->ring_id), "%" PRIx32 ".%" PRIx64, corosync.ring.nodeid,
+                 corosync.ring.seq);
     drop_removed_nodes(core);
     if (corosync.has_statistics)
         read_statistics(corosync.statistics, core);

@@ -7,6 +7,7 @@ import signal
 import pytest
 
 from lab.our_device import check_no_overlap, helper, leases_ended, our_cluster, split, wait_cast
+from lab.serve import Serve
 from lab.wait import now_ns, pause_ms, wait_for
 
 from .. import ANY_CORE
@@ -151,3 +152,16 @@ def test_device_fork_fails_without_voter__vote_does_not_outlive_the_lease(lab, f
     cluster.wait_quorate(rivals, not_quorate=holders)
     check_no_overlap(lab)
     assert node.device.wait(20) == 1
+
+
+def test_device_ring_waits_beside_page__core_does_not_spin(lab):
+    """A heuristic keeps the new ring waiting. On one CPU, a spinning core would starve that heuristic."""
+    heuristics = {"mode": "sync", "sync_timeout": 15000, "exec_slow": "/usr/bin/sleep 6"}
+    _, cluster = our_cluster(lab, heuristics=heuristics, real_time=False)
+    node = cluster.nodes[1]
+    page = Serve(lab, node.host, "arb", 1)
+    before_s = node.corosync.cpu_s()
+    cluster.partition([1], [2])
+    wait_for("the new ring", lambda: node.watch.update().rings[-1][1] == {1}, 30)
+    wait_for("the vote", lambda: page.status() and node.watch.update().members == {1}, 30)
+    assert node.corosync.cpu_s() - before_s < 0.4
