@@ -95,7 +95,7 @@ def test_ci_runs_a_scenario_of_every_file():
     directory = SRC / "tests/integration/scenarios"
     status, output = _pytest("--collect-only", "-q", "-m", "check or ci or sanitized", directory)
     assert status == pytest.ExitCode.OK, output
-    in_a_tier = {SRC / path for path in re.findall(r"^(\S+)::", output, re.MULTILINE)}
+    in_a_tier = {SRC / path for path in re.findall(r"^(\S+?)::", output, re.MULTILINE)}
     assert in_a_tier == set(directory.glob("*/[!_]*.py"))
 
 

@@ -1,16 +1,19 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """name_server.py FILE: a name server on 127.0.0.1 that gives the same answer for every name, read from FILE each time:
-an IPv4 address, "unknown" (there is no such name), or "silent" (no answer). Prints a line for each question."""
+IP addresses, "unknown" (there is no such name), or "silent" (no answer). Prints a line for each question."""
 
 from __future__ import annotations
 
+import ipaddress
 import pathlib
 import socket
 import struct
 import sys
 
-_TYPE_A, _CLASS_IN, _TTL_S = 1, 1, 0
+_TYPES = {4: 1, 6: 28}
+"""The record types A and AAAA, by IP version."""
+_CLASS_IN, _TTL_S = 1, 0
 _ANSWER, _NO_SUCH_NAME = 0x8180, 0x8183
 
 
@@ -25,10 +28,13 @@ def _question(datagram: bytes) -> tuple[bytes, int]:
 def _reply(datagram: bytes, says: str) -> bytes:
     question, kind = _question(datagram)
     flags = _NO_SUCH_NAME if says == "unknown" else _ANSWER
-    answer = b""
-    if flags == _ANSWER and kind == _TYPE_A:
-        answer = struct.pack(">HHHIH", 0xC00C, _TYPE_A, _CLASS_IN, _TTL_S, 4) + socket.inet_aton(says)
-    return datagram[:2] + struct.pack(">HHHHH", flags, 1, 1 if answer else 0, 0, 0) + question + answer
+    addresses = map(ipaddress.ip_address, says.split() if flags == _ANSWER else [])
+    answers = [
+        struct.pack(">HHHIH", 0xC00C, kind, _CLASS_IN, _TTL_S, len(address.packed)) + address.packed
+        for address in addresses
+        if _TYPES[address.version] == kind
+    ]
+    return datagram[:2] + struct.pack(">HHHHH", flags, 1, len(answers), 0, 0) + question + b"".join(answers)
 
 
 def main() -> None:

@@ -3,7 +3,7 @@
 
 Usage:
     names = Names(node.host, "10.2.0.254")     every name has this address from here on
-    names.say("silent")                        or "unknown", or another address
+    names.say("silent")                        or "unknown", or other addresses with spaces between them
     names.asked("silent")                      how often it was asked since then
 """
 

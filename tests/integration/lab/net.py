@@ -14,7 +14,7 @@ carrier loss), takes effect at once, and paths are cut independently:
     wires.loose_ends("arb", "n1")            cuts a cable in two, for a process that carries the frames (bad_line.py)
 
 Addresses: lan 10.1.0.<number> / fd01::<number>, arb 10.2.0.<number> / fd02::<number>, arb2 10.3.0.<number> /
-fd03::<number>.
+fd03::<number>. What is sent to the number SILENT vanishes, without the error that a failed ARP request would cause.
 """
 
 from __future__ import annotations
@@ -24,6 +24,9 @@ from collections.abc import Sequence
 
 from .host import Host
 from .wait import Failure
+
+SILENT = 248
+_NOBODY = "lladdr 02:00:00:00:00:01 nud permanent"
 
 
 def _ip(*lines: str) -> None:
@@ -90,6 +93,7 @@ class Wires:
                     f"addr add {self.address(net, number)}/24 dev {net}",
                     f"addr add {self.address(net, number, 6)}/64 dev {net} nodad",
                     f"link set {net} up",
+                    *(f"neigh add {self.address(net, SILENT, family)} dev {net} {_NOBODY}" for family in (4, 6)),
                 ]
             )
             + "\n",
@@ -184,10 +188,10 @@ class Wires:
         self.hosts[name].run(["/usr/sbin/ip", "link", "del", "clog"], ok=True)
 
     def deafen(self, net: str, name: str, *speakers: str) -> None:
-        """This host no longer hears these others over IPv4, while everybody else does: they send to an address that
-        nobody has."""
+        """This host no longer hears these others, while everybody else does: they send to an address that nobody
+        has."""
         for speaker in speakers:
-            self._neighbour(net, speaker, name, "replace {} lladdr 02:00:00:00:00:01 dev {} nud permanent")
+            self._neighbour(net, speaker, name, "replace {} dev {} " + _NOBODY)
 
     def undeafen(self, net: str, name: str, *speakers: str) -> None:
         """Undo `deafen`."""
@@ -195,8 +199,8 @@ class Wires:
             self._neighbour(net, speaker, name, "del {} dev {}")
 
     def _neighbour(self, net: str, speaker: str, name: str, line: str) -> None:
-        address = self.address(net, self.numbers[name])
-        self.hosts[speaker].run(["/usr/sbin/ip", "neigh", *line.format(address, net).split()], ok=True)
+        lines = [f"neigh {line.format(self.address(net, self.numbers[name], family), net)}\n" for family in (4, 6)]
+        self.hosts[speaker].run(["/usr/sbin/ip", "-batch", "-"], stdin="".join(lines), ok=True)
 
     def loose_ends(self, net: str, name: str) -> tuple[str, str]:
         """Cut a host's cable in two. Returns both ends, (host's, net's), between which nothing passes unless it is
