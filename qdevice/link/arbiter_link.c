@@ -64,9 +64,11 @@ static void lost_stream(struct arbiter_link *link, enum q_err err)
 {
     const char *text = tls_channel_error(&link->stream.channel);
 
-    /* Only TLS can show a clean shutdown of the arbiter. In plain text, a crash looks the same. */
-    if (tls_channel_end(&link->stream.channel) == TLS_END_CLEAN &&
-        tls_channel_version(&link->stream.channel)[0] != '\0') {
+    /*
+     * Only TLS can show a clean shutdown of the arbiter. In plain text, a crash looks the same. An arbiter
+     * that closes the connection without having said anything over TLS has refused this node instead.
+     */
+    if (tls_channel_end(&link->stream.channel) == TLS_END_CLEAN && link->has_answered_over_tls) {
         link->was_closed_cleanly = true;
         event_log_arbiter_closed();
     }
@@ -127,6 +129,7 @@ static void read_messages(struct arbiter_link *link)
         if (frame == WIRE_FRAME_MESSAGE && wire_decode(bytes.bytes, bytes.size, &link->message)) {
             event.type = AGENT_EV_MESSAGE;
             event.u.message.message = &link->message;
+            link->has_answered_over_tls = tls_channel_version(&link->stream.channel)[0] != '\0';
         }
         tell(link, &event);
     }
@@ -332,6 +335,7 @@ void arbiter_link_adopt(struct arbiter_link *link, uint64_t conn)
     message_stream_init(&link->stream, attempt->fd, &link->limits);
     link->state = ARBITER_LINK_OPEN;
     link->has_input = false;
+    link->has_answered_over_tls = false;
     link->events = 0; /* so that watch() replaces the attempt's handler */
     watch(link);
 }

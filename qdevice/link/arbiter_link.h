@@ -50,6 +50,7 @@ struct arbiter_link {
     int32_t events;                      /* the poll events that are registered in the loop */
     struct tls_credentials *credentials; /* our own reference, for the TLS handshake */
     bool has_input;                      /* input is buffered that poll would not report */
+    bool has_answered_over_tls;          /* this connection has carried a message since its handshake */
     bool was_closed_cleanly;             /* the arbiter ended the latest TLS connection with close_notify */
     char peer[ARBITER_LINK_PEER_SIZE];
     /*
