@@ -76,12 +76,27 @@ static enum q_err talk(struct exchange *x, const struct q_buf *request, struct a
 static enum q_err explain(const char *host, uint16_t port, enum q_err err, const struct exchange *x,
                           struct q_failure *why)
 {
-    if (err == Q_ERR_CLOSED || err == Q_ERR_AGAIN)
+    bool has_answered = x->ssl != NULL && BIO_number_read(SSL_get_rbio(x->ssl)) > 0;
+
+    /* The arbiter also closes the connection if the request does not reach it in time. */
+    if (has_answered && (err == Q_ERR_AGAIN || err == Q_ERR_CLOSED))
+        return q_fail(why, err,
+                      "%s, port %u, began to answer, but did not finish. The line may be slow, or may lose "
+                      "large packets. Check its MTU, and the arbiter's log.",
+                      host, port);
+    if (err == Q_ERR_AGAIN)
         return q_fail(
             why, err,
-            "%s, port %u, does not answer. Either it has no enrolment (upstream's corosync-qnetd, or -S "
-            "enrolment=off), or too many nodes are enrolling. Check the arbiter's log, then retry.",
+            "%s, port %u, accepts the connection, but does not answer. The line may be slow, or may "
+            "lose large packets (check its MTU). Or the arbiter hangs, or is upstream's "
+            "corosync-qnetd, which has no enrolment.",
             host, port);
+    if (err == Q_ERR_CLOSED)
+        return q_fail(why, err,
+                      "%s, port %u, closes the connection. Either it has no enrolment (upstream's "
+                      "corosync-qnetd, or -S "
+                      "enrolment=off), or too many nodes are enrolling. Check the arbiter's log, then retry.",
+                      host, port);
     return q_fail(why, err, "%s, port %u: %s", host, port, x->why.text);
 }
 

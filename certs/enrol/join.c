@@ -109,7 +109,7 @@ static enum q_err ask(struct joining *j, struct ask_answer *answer)
         if (err != Q_ERR_CLOSED || attempt == TRIES)
             break;
         if (attempt == 1)
-            printf("No answer yet. Port %u/tcp must be open in the arbiter's firewall\n", params->port);
+            printf("%s\n", j->why->text);
         printf("Trying again in %d s\n", attempt);
         nanosleep(&pause, NULL);
         err = Q_OK;

@@ -58,11 +58,18 @@ static bool wait_for_channel(struct connect_test *p, uint64_t until_ms)
 
 static enum q_err silent(struct connect_test *p)
 {
+    if (p->result->has_greeted) {
+        p->result->obstacle = OBSTACLE_NETWORK;
+        return q_fail(p->why, Q_ERR_AGAIN,
+                      "%s, port %u, began to answer, but then fell silent. The line may be slow, or may lose "
+                      "large packets. Check its MTU, and the arbiter's log.",
+                      p->params->host, p->params->port);
+    }
     p->result->obstacle = OBSTACLE_PORT;
-    return q_fail(
-        p->why, Q_ERR_AGAIN,
-        "%s, port %u, accepts the connection but does not answer: it is not corosync-qnetd, or it hangs.",
-        p->params->host, p->params->port);
+    return q_fail(p->why, Q_ERR_AGAIN,
+                  "%s, port %u, accepts the connection but does not answer: it is not corosync-qnetd, it "
+                  "hangs, or the line is slow.",
+                  p->params->host, p->params->port);
 }
 
 static enum q_err say(struct connect_test *p, const struct wire_message *message)

@@ -75,7 +75,8 @@ enum q_err enrol_node(const struct facts *facts, const struct enrol_request *req
         if (certs_place_exists(&place) && test_connection(&params, &result, why) == Q_OK)
             return Q_OK;
     }
-    if (result.step < CONNECT_TEST_HANDSHAKE) /* failed before TLS, so a new certificate would not help */
+    /* If the test has failed before TLS, or has timed out, a new certificate would not help. */
+    if (result.step < CONNECT_TEST_HANDSHAKE || result.obstacle == OBSTACLE_NETWORK)
         return Q_ERR_IO;
     err = redeem_code(facts, params, false, certified, why);
     return err == Q_OK ? test_connection(&params, &result, why) : err;

@@ -109,8 +109,9 @@ static void test_one_host(const struct facts *facts, struct examination_facts *f
     }
     params.port = (uint16_t)port;
     snprintf(found->connect_test.why, sizeof(found->connect_test.why),
-             "%s, port %u, does not answer at all: a firewall or the network drops what is sent there.", host,
-             (unsigned)params.port);
+             "The connection to %s, port %u, timed out. The host may be off, or the cause may be DNS, a "
+             "firewall, or a line that is slow or loses large packets.",
+             host, (unsigned)params.port);
     found->connect_test.obstacle = OBSTACLE_NETWORK;
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
     err = connect_test_run(&params, &result, &why);
@@ -451,7 +452,7 @@ static size_t list_candidates(const struct facts *facts, struct candidate_facts 
     return count;
 }
 
-/* Contacts every address of the arbiter, to detect two different arbiters. The device uses only the first. */
+/* Contacts every address of the arbiter, to detect two different arbiters. The device may use either. */
 static void gather_candidates(const struct facts *facts, struct examination_facts *found)
 {
     struct workers workers[FACTS_CANDIDATES_MAX];

@@ -116,6 +116,7 @@ bool facts_is_encrypted(const struct config_file_facts *conf)
 enum obstacle facts_obstacle(const struct facts *facts)
 {
     enum obstacle reported = obstacle_in_fields(facts->device.cause.line);
+    enum obstacle tested = facts->examination.connect_test.obstacle;
 
     /* A test connection sends no node ID, so only the device can know of a duplicate. */
     if (facts->examination.connect_test.has_passed)
@@ -126,9 +127,12 @@ enum obstacle facts_obstacle(const struct facts *facts)
      */
     if (facts->device.state == SOURCE_ABSENT && facts->examination.node_store.contents.problem[0] != '\0')
         return OBSTACLE_NO_CERTIFICATE;
-    return facts->examination.connect_test.obstacle != OBSTACLE_UNKNOWN
-               ? facts->examination.connect_test.obstacle
-               : reported;
+    /*
+     * The test gives up sooner than the device, so its timeout does not overrule what the device has learned.
+     */
+    if (tested == OBSTACLE_UNKNOWN || (tested == OBSTACLE_NETWORK && reported != OBSTACLE_UNKNOWN))
+        return reported;
+    return tested;
 }
 
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE])

@@ -141,7 +141,7 @@ def test_certs_check_of_a_new_node__doctor_finds_common_setup_mistakes(lab):
     )
     wait_for(
         "advice about a port that does not answer",
-        lambda: "5999/tcp must be open in the arbiter's firewall" in unreached.text(),
+        lambda: "port 5999: Connection refused. Check that" in unreached.text(),
         60,
     )
     assert unreached.running, f"enrol has given up: {unreached.text()}"
