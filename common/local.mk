@@ -28,6 +28,7 @@ libcommon_a_SOURCES = \
 	common/base/deadline_heap.c \
 	common/base/env_file.c \
 	common/base/err.c \
+	common/base/expiry.c \
 	common/base/fields.c \
 	common/base/log_budget.c \
 	common/base/node_set.c \
@@ -78,7 +79,6 @@ libshell_a_SOURCES = \
 	common/tls/channel_bio.c \
 	common/tls/credentials.c \
 	common/tls/credentials_pem.c \
-	common/tls/expiry.c \
 	common/tls/file_watch.c \
 	common/tls/flaw.c \
 	common/tls/material.c \

@@ -11,8 +11,8 @@
 #include "certs/store/node_store.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
+#include "common/base/expiry.h"
 #include "common/control/json.h"
-#include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
 
 #define TRIES 6

@@ -11,8 +11,8 @@
 
 #include "certs/store/revoked.h"
 #include "certs/x509/identity.h"
+#include "common/base/expiry.h"
 #include "common/control/json.h"
-#include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
 
 #define NAME_SIZE 512

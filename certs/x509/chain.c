@@ -94,7 +94,7 @@ static enum q_err report(int code, X509 *at, struct q_failure *why)
 
 /*
  * A verify callback that tolerates what the daemons tolerate: a certificate that is not valid yet
- * (common/tls/expiry.h), and a CA without extensions (common/tls/bare_ca.h).
+ * (common/base/expiry.h), and a CA without extensions (common/tls/bare_ca.h).
  */
 static int on_finding(int ok, X509_STORE_CTX *context)
 {

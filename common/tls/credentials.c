@@ -7,8 +7,8 @@
 
 #include <openssl/err.h>
 
+#include "common/base/expiry.h"
 #include "common/tls/credentials_internal.h"
-#include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
 #include "common/tls/vetting.h"
 

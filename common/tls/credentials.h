@@ -14,7 +14,7 @@
 #include <time.h>
 
 #include "common/base/err.h"
-#include "common/tls/expiry.h"
+#include "common/base/expiry.h"
 
 enum tls_role {
     TLS_ROLE_SERVER, /* the arbiter: answers handshakes, may ask for a client certificate */

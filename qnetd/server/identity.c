@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "common/base/expiry.h"
 #include "common/base/log_budget.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
-#include "common/tls/expiry.h"
 
 /* The rate limit for warnings about a wrong clock, which would otherwise be logged for every client. */
 #define CLOCK_WARNINGS_BURST 3

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/base/expiry.h"
 #include "common/log/condition.h"
-#include "common/tls/expiry.h"
 #include "qnetd/logic/cluster.h"
 #include "qnetd/status/status.h"
 

@@ -6,9 +6,9 @@
 
 #include <jansson.h>
 
+#include "common/base/expiry.h"
 #include "common/base/printable.h"
 #include "common/control/json.h"
-#include "common/tls/expiry.h"
 #include "common/wire/wire.h"
 #include "qnetd/logic/cluster.h"
 #include "qnetd/status/status.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <inttypes.h>
 
+#include "common/base/expiry.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/log/condition.h"
 #include "common/os/clock.h"
-#include "common/tls/expiry.h"
 #include "common/wire/protocol_text.h"
 #include "qnetd/logic/cluster.h"
 #include "qnetd/status/status.h"

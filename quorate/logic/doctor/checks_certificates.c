@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/expiry.h"
 #include "quorate/logic/doctor/checks.h"
 
-#define WARN_DAYS 30
 #define CLOCK_OFFSET_MAX_S 60
 
 bool check_node_store(const struct facts *facts, struct finding *f)
@@ -78,7 +78,7 @@ bool check_private_keys(const struct facts *facts, struct finding *f)
 static bool say_expiry(const struct facts *facts, const char *what, int64_t not_after, const char *remedy,
                        struct finding *f)
 {
-    if (not_after == 0 || not_after - facts->now > WARN_DAYS * DAY_S)
+    if (not_after == 0 || !expiry_needs_warning(not_after - facts->now))
         return false;
     SAY(f->what, "%s %s.", what, words_expiry(not_after - facts->now).text);
     SAY(f->evidence, "By this machine's clock, today is %s.", facts->today);

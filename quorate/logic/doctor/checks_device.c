@@ -2,12 +2,11 @@
 /* Checks of this node's quorum device and its connection to the arbiter, if corosync.conf has a device. */
 #include <string.h>
 
+#include "common/base/expiry.h"
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/vote.h"
-
-#define WARN_DAYS 30
 
 /* Adds the consequences for quorum to a finding about why the device is not connected. */
 static void say_what_follows(const struct facts *facts, struct finding *f)
@@ -79,7 +78,7 @@ bool check_certificate_expiry(const struct facts *facts, struct finding *f)
 {
     int64_t left_s = facts->certificate.not_after - facts->now;
 
-    if (!uses_certificate(facts) || has_expired(facts) || left_s / DAY_S > WARN_DAYS)
+    if (!uses_certificate(facts) || has_expired(facts) || !expiry_needs_warning(left_s))
         return false;
     SAY(f->what, "This node's certificate for the arbiter %s.", words_expiry(left_s).text);
     SAY(f->evidence, "By this machine's clock, today is %s.", facts->today);

@@ -10,6 +10,7 @@
 #include "common/base/array.h"
 #include "common/base/cause.h"
 #include "common/base/conf_reader.h"
+#include "common/base/expiry.h"
 #include "common/base/printable.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/words/served.h"
@@ -21,7 +22,6 @@
  * sender and an open status page poll more often.
  */
 #define LOOK_GAP_MS 15000
-#define CERTIFICATE_DAYS 30
 #define FORCED_TEXT "An administrator forced quorum on %s."
 
 /*
@@ -632,7 +632,7 @@ static void look_at_certificate(struct history *history, const struct facts *fac
 
     if (!certificate->known || !facts_device_is_configured(facts) ||
         certificate->not_after == history->certificate_told ||
-        certificate->not_after - facts->now > CERTIFICATE_DAYS * DAY_S)
+        !expiry_needs_warning(certificate->not_after - facts->now))
         return;
     history->certificate_told = certificate->not_after;
     add(history, now_ms, EVENT_CERTIFICATE_EXPIRES, own_name(history),

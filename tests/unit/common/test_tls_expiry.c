@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "common/tls/expiry.h"
+#include "common/base/expiry.h"
 #include "tests/unit/support/unit.h"
 
-#define DAY ((time_t)86400)
-#define NOON_2026_11_22 ((time_t)1795348800) /* a Sunday, 12:00 UTC */
+#define DAY ((int64_t)86400)
+#define NOON_2026_11_22 ((int64_t)1795348800) /* a Sunday, 12:00 UTC */
 
 TEST(warning_begins_thirty_days_before_expiry)
 {
-    time_t now = NOON_2026_11_22;
+    int64_t now = NOON_2026_11_22;
 
     assert_int_equal(expiry_check(0, now + 30 * DAY + 1, now), EXPIRY_VALID);
     assert_int_equal(expiry_check(0, now + 30 * DAY, now), EXPIRY_SOON);
@@ -19,7 +19,7 @@ TEST(warning_begins_thirty_days_before_expiry)
 
 TEST(days_left_are_rounded_down)
 {
-    time_t now = NOON_2026_11_22;
+    int64_t now = NOON_2026_11_22;
 
     assert_int_equal(expiry_days_left(now, now), 0);
     assert_int_equal(expiry_days_left(now + DAY - 1, now), 0);
@@ -29,7 +29,7 @@ TEST(days_left_are_rounded_down)
     assert_int_equal(expiry_days_left(now - DAY - 1, now), -2);
 }
 
-static void expect(time_t not_before, time_t not_after, const char *expected)
+static void expect(int64_t not_before, int64_t not_after, const char *expected)
 {
     char text[EXPIRY_TEXT_SIZE];
 
@@ -39,7 +39,7 @@ static void expect(time_t not_before, time_t not_after, const char *expected)
 
 TEST(expiry_text_shows_the_date_and_the_number_of_days)
 {
-    time_t now = NOON_2026_11_22;
+    int64_t now = NOON_2026_11_22;
 
     expect(0, now + 9 * DAY, "expires 2026-12-01 (9 days left)");
     expect(0, now + DAY + 5, "expires 2026-11-23 (1 day left)");
@@ -53,13 +53,13 @@ TEST(expiry_text_shows_the_date_and_the_number_of_days)
 TEST(distant_dates_and_leap_days_are_formatted_correctly)
 {
     /* Upstream's certificates are valid for 1200 months. */
-    expect(0, (time_t)4951022400, "expires 2126-11-22 (36524 days left)");
-    expect(0, (time_t)0, "expired 1970-01-01 (20779 days ago)");
-    expect(0, (time_t)-1, "expired 1969-12-31 (20779 days ago)");
-    expect(0, (time_t)1709164800, "expired 2024-02-29 (997 days ago)");
-    expect(0, (time_t)951782400, "expired 2000-02-29 (9763 days ago)");
-    expect(0, (time_t)4107542399, "expires 2100-02-28 (26761 days left)");
-    expect(0, (time_t)4107542400, "expires 2100-03-01 (26761 days left)");
+    expect(0, (int64_t)4951022400, "expires 2126-11-22 (36524 days left)");
+    expect(0, (int64_t)0, "expired 1970-01-01 (20779 days ago)");
+    expect(0, (int64_t)-1, "expired 1969-12-31 (20779 days ago)");
+    expect(0, (int64_t)1709164800, "expired 2024-02-29 (997 days ago)");
+    expect(0, (int64_t)951782400, "expired 2000-02-29 (9763 days ago)");
+    expect(0, (int64_t)4107542399, "expires 2100-02-28 (26761 days left)");
+    expect(0, (int64_t)4107542400, "expires 2100-03-01 (26761 days left)");
 }
 
 TEST(expiry_text_is_truncated_to_the_buffer_size)

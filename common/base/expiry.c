@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "common/tls/expiry.h"
+#include "common/base/expiry.h"
 
 #include <stdio.h>
 
@@ -7,13 +7,18 @@
 
 #define SECONDS_PER_DAY 86400
 
-enum expiry_state expiry_check(time_t not_before, time_t not_after, time_t now)
+bool expiry_needs_warning(int64_t left_s)
+{
+    return left_s <= (int64_t)EXPIRY_WARN_DAYS * SECONDS_PER_DAY;
+}
+
+enum expiry_state expiry_check(int64_t not_before, int64_t not_after, int64_t now)
 {
     if (now > not_after)
         return EXPIRY_EXPIRED;
     if (now < not_before)
         return EXPIRY_NOT_YET_VALID;
-    return not_after - now <= EXPIRY_WARN_DAYS * SECONDS_PER_DAY ? EXPIRY_SOON : EXPIRY_VALID;
+    return expiry_needs_warning(not_after - now) ? EXPIRY_SOON : EXPIRY_VALID;
 }
 
 static long long floor_days(long long seconds)
@@ -23,12 +28,12 @@ static long long floor_days(long long seconds)
     return seconds % SECONDS_PER_DAY < 0 ? days - 1 : days;
 }
 
-long long expiry_days_left(time_t not_after, time_t now)
+long long expiry_days_left(int64_t not_after, int64_t now)
 {
     return floor_days((long long)not_after - (long long)now);
 }
 
-void expiry_text(time_t not_before, time_t not_after, time_t now, char *text, size_t size)
+void expiry_text(int64_t not_before, int64_t not_after, int64_t now, char *text, size_t size)
 {
     long long days;
 
@@ -55,7 +60,7 @@ void expiry_text(time_t not_before, time_t not_after, time_t now, char *text, si
     }
 }
 
-bool expiry_clock_warning(const char *what, time_t not_before, time_t now,
+bool expiry_clock_warning(const char *what, int64_t not_before, int64_t now,
                           char text[EXPIRY_CLOCK_WARNING_SIZE])
 {
     if (now >= not_before)
