@@ -82,6 +82,13 @@ def test_site_front_page__knows_its_address_and_needs_no_fonts(lab, served):
         wait_in_view(browser, "nav input[name=q]")
 
 
+@pytest.mark.parametrize("path", [";URL=other.example;x=%2f../", "$(id)%2f../", "&id&%2f../", "'%2f../"])
+def test_site_crafted_link__cannot_change_the_install_commands(lab, served, path):
+    with browse(lab, served) as browser:
+        load(browser, path)
+        assert "URL=ADDRESS_OF_THIS_SITE\n" in browser.text()
+
+
 def test_site_search_box__stays_in_view(lab, served):
     with browse(lab, served) as browser:
         for page in ("docs/man/quorate.8.html", "SECURITY.html"):
