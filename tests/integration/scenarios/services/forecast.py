@@ -88,7 +88,9 @@ def test_slow_forecast__finishes_once_in_the_background(lab):
     admin.root(one, "/run/hold").touch()
     state_file.write(one.host, state_file.settled(1, 3), epoch=2)
     assert "last simulated" in _status(one)[1]
+    _finish(one)  # a forecast that was wrongly started would hold the lock by now
     assert _count_forecasts(one) == 1, "a slow forecast is followed by a pause"
+    admin.root(one, "/run/hold").touch()
     _expire(one, "due_ms")
     findings, age = _status(one)
     assert findings == [] and "last simulated" in age
