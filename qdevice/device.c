@@ -124,9 +124,8 @@ static void carry_out(struct device *device, const struct agent_action *action)
 
     switch (action->type) {
     case AGENT_ACT_RESOLVE:
-        if (arbiter_link_resolve(&device->link, action->conn, action->host,
-                                 device->config.host_list[action->host], device->config.force_ip_version,
-                                 &why) != Q_OK)
+        if (arbiter_link_resolve(&device->link, action->conn, device->config.host_list[action->host],
+                                 device->config.force_ip_version, &why) != Q_OK)
             follow_up(device, AGENT_EV_RESOLVED, action->conn, OBSTACLE_NAME, why.text);
         return;
     case AGENT_ACT_CONNECT:

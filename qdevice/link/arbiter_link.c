@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/log/log.h"
 #include "common/os/event_log.h"
 #include "common/os/tcp.h"
@@ -282,14 +283,20 @@ void arbiter_link_init(struct arbiter_link *link, qb_loop_t *loop, const struct 
     link->limits = *limits;
     link->on_event = on_event;
     link->context = context;
-    for (size_t i = 0; i < AGENT_HOSTS_MAX; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(link->resolvers); i++)
         resolver_init(&link->resolvers[i], loop, on_answer, link);
 }
 
-enum q_err arbiter_link_resolve(struct arbiter_link *link, uint64_t conn, size_t host, const char *name,
-                                int ip_version, struct q_failure *why)
+enum q_err arbiter_link_resolve(struct arbiter_link *link, uint64_t conn, const char *host, int ip_version,
+                                struct q_failure *why)
 {
-    if (resolver_ask(&link->resolvers[host], conn, name, ip_version) == Q_OK)
+    size_t i = 0;
+
+    while (resolver_is_busy(&link->resolvers[i])) {
+        i++;
+        assert(i < ARRAY_COUNT(link->resolvers));
+    }
+    if (resolver_ask(&link->resolvers[i], conn, host, ip_version) == Q_OK)
         return Q_OK;
     return q_fail(why, Q_ERR_IO, "the lookup cannot be started: %s", strerror(errno));
 }
@@ -371,7 +378,7 @@ enum q_err arbiter_link_send(struct arbiter_link *link, const uint8_t *bytes, si
 
 void arbiter_link_close(struct arbiter_link *link, uint64_t conn, bool clean_shutdown)
 {
-    for (size_t i = 0; i < AGENT_HOSTS_MAX; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(link->resolvers); i++) {
         if (link->resolvers[i].conn == conn)
             resolver_cancel(&link->resolvers[i]);
     }
@@ -382,7 +389,7 @@ void arbiter_link_close(struct arbiter_link *link, uint64_t conn, bool clean_shu
 
 void arbiter_link_fini(struct arbiter_link *link)
 {
-    for (size_t i = 0; i < AGENT_HOSTS_MAX; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(link->resolvers); i++)
         resolver_cancel(&link->resolvers[i]);
     for (size_t i = 0; i < AGENT_ATTEMPTS_MAX; i++)
         close_attempt(&link->attempts[i]);
@@ -391,7 +398,7 @@ void arbiter_link_fini(struct arbiter_link *link)
 
 bool arbiter_link_is_resolver(const struct arbiter_link *link, pid_t pid)
 {
-    for (size_t i = 0; i < AGENT_HOSTS_MAX; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(link->resolvers); i++) {
         if (link->resolvers[i].pid == pid)
             return true;
     }

@@ -41,7 +41,7 @@ struct arbiter_link {
     void (*on_event)(void *context, struct agent_event *event);
     void *context;
 
-    struct resolver resolvers[AGENT_HOSTS_MAX];
+    struct resolver resolvers[AGENT_HOSTS_MAX * AGENT_LOOKUPS_MAX];
     struct arbiter_attempt attempts[AGENT_ATTEMPTS_MAX];
 
     uint64_t conn;
@@ -67,8 +67,8 @@ void arbiter_link_init(struct arbiter_link *link, qb_loop_t *loop, const struct 
  * Carries out AGENT_ACT_RESOLVE. On an error, the caller must give the agent a RESOLVED event without
  * addresses, after all actions of the step.
  */
-enum q_err arbiter_link_resolve(struct arbiter_link *link, uint64_t conn, size_t host, const char *name,
-                                int ip_version, struct q_failure *why);
+enum q_err arbiter_link_resolve(struct arbiter_link *link, uint64_t conn, const char *host, int ip_version,
+                                struct q_failure *why);
 
 /* Carries out AGENT_ACT_CONNECT. On an error, the caller must report DISCONNECTED after the step. */
 enum q_err arbiter_link_connect(struct arbiter_link *link, uint64_t conn, const char *address, uint16_t port,

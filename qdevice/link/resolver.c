@@ -59,6 +59,11 @@ static void on_address(void *data)
     resolver->on_answer(resolver->context, resolver->conn, &resolver->address);
 }
 
+bool resolver_is_busy(const struct resolver *resolver)
+{
+    return resolver->address_due || resolver->pid > 0;
+}
+
 void resolver_cancel(struct resolver *resolver)
 {
     if (resolver->address_due)

@@ -38,5 +38,7 @@ void resolver_init(struct resolver *resolver, qb_loop_t *loop,
  */
 enum q_err resolver_ask(struct resolver *resolver, uint64_t conn, const char *host, int ip_version);
 void resolver_cancel(struct resolver *resolver);
+/* Returns whether a lookup has been neither answered nor cancelled. */
+bool resolver_is_busy(const struct resolver *resolver);
 
 #endif

@@ -71,6 +71,7 @@ struct agent;
 #define AGENT_NEVER UINT64_MAX
 #define AGENT_HOSTS_MAX 8
 #define AGENT_ADDRESSES_MAX 16 /* for each host */
+#define AGENT_LOOKUPS_MAX 2    /* lookups of one host that run at once */
 #define AGENT_ATTEMPTS_MAX 8   /* TCP attempts that are open at once */
 #define AGENT_TEXT_SIZE 512
 #define AGENT_ELECTION_DELAY_DEFAULT_MS 60000
@@ -253,7 +254,7 @@ struct agent_event {
 };
 
 enum agent_action_type {
-    /* Look up hosts[host]. Answer with RESOLVED. Each host has at most one lookup at a time. */
+    /* Look up hosts[host]. Answer with RESOLVED. */
     AGENT_ACT_RESOLVE,
     /* Attempt a TCP connection to the address in `data`, a text. Answer with CONNECTED or DISCONNECTED. */
     AGENT_ACT_CONNECT,

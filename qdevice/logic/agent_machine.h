@@ -87,11 +87,16 @@ struct known_address {
     uint64_t answer_ms; /* how long its last attempt took to be accepted or refused; 0 if it was neither */
 };
 
+struct lookup {
+    uint64_t conn;
+    uint64_t began_ms;
+};
+
 struct known_host {
     struct known_address addresses[AGENT_ADDRESSES_MAX]; /* from the last successful lookup */
     uint32_t count;
-    uint64_t lookup; /* the number of the running lookup, or 0 */
-    uint64_t lookup_began_ms;
+    struct lookup lookups[AGENT_LOOKUPS_MAX]; /* the running lookups, the oldest first */
+    size_t lookup_count;
 };
 
 /* A TCP connection that has not been answered yet. Its address is always a known one. */
@@ -114,9 +119,10 @@ struct rounds {
     struct known_host hosts[AGENT_HOSTS_MAX];
     struct attempt attempts[AGENT_ATTEMPTS_MAX]; /* the oldest first */
     size_t attempt_count;
-    uint64_t last_conn; /* the number of the newest lookup or attempt */
-    uint32_t pause_ms;  /* the next pause between rounds, before jitter */
-    uint32_t failed;    /* how many rounds in a row have failed */
+    uint64_t last_conn;   /* the number of the newest lookup or attempt */
+    uint32_t pause_ms;    /* the next pause between rounds, before jitter */
+    uint32_t failed;      /* how many rounds in a row have failed */
+    bool has_asked_again; /* a winner has already been turned down for a new lookup */
     struct agent_refusals refusals;
 };
 
@@ -345,6 +351,8 @@ void rounds_start_at_next_address(struct agent *a);
 void rounds_resume(struct agent *a);
 /* Closes all lookups and attempts, and starts no more. */
 void rounds_stop(struct agent *a);
+/* Stops the rounds because a session has begun. */
+void rounds_on_ready(struct agent *a);
 /* Closes all lookups and attempts, and discards the results of earlier lookups. */
 void rounds_forget_addresses(struct agent *a);
 bool rounds_are_running(const struct agent *a);

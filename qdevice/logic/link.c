@@ -183,7 +183,6 @@ void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certifi
     }
     a->conn = attempt->conn;
     a->peer = attempt->to;
-    a->host = attempt->to.host;
     a->has_certificate = has_certificate;
     a->secured = false;
     /* Each step of the handshake has its own timeout, but votequorum does not wait for their sum. */
@@ -225,7 +224,7 @@ static void on_handshake_timeout(struct agent *a)
 void link_on_ready(struct agent *a)
 {
     a->link = AGENT_READY;
-    rounds_stop(a);
+    rounds_on_ready(a);
     problem_clear(a);
 }
 

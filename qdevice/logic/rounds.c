@@ -10,6 +10,9 @@
  * uplink delays each packet by seconds. So attempts overlap, as in Happy Eyeballs (RFC 8305, section 5). A
  * round waits only briefly for a lookup or an attempt, but leaves it open, and a late answer still counts.
  *
+ * Hosts do not race, because they may be different arbiters, and all nodes should choose the same one. An
+ * answer that comes in another host's round only makes the next round at its own host wait long enough.
+ *
  * The rounds are suspended during the winner's handshake, and resume if that fails. They also run beside a
  * session that has fallen silent, to find out whether another address of its host works.
  */
@@ -101,6 +104,12 @@ static void close_attempt(struct agent *a, size_t index)
     ARRAY_REMOVE(a->rounds.attempts, a->rounds.attempt_count, index);
 }
 
+static void close_attempts(struct agent *a)
+{
+    while (a->rounds.attempt_count > 0)
+        close_attempt(a, 0);
+}
+
 /* Closes the attempts at an endpoint, except for the `keep` oldest. */
 static void close_attempts_at(struct agent *a, const struct endpoint *endpoint, size_t keep)
 {
@@ -142,11 +151,11 @@ static void try_address(struct agent *a, struct known_address *known)
     uint64_t expected_ms = MIN(2 * known->answer_ms, timing->connect_timeout_ms);
 
     known->is_due = false;
-    known->answer_ms = 0;
     if (a->link == AGENT_READY && endpoint_equal(&attempt.to, &a->peer)) {
         r->next_ms = a->now_ms + timing->attempt_ms; /* the session serves as this address's attempt */
         return;
     }
+    known->answer_ms = 0;
     make_room(a, &attempt.to);
     attempt.conn = ++r->last_conn;
     attempt.overdue_ms = a->now_ms + MAX(timing->attempt_ms, expected_ms);
@@ -178,6 +187,48 @@ static void note_overdue_attempts(struct agent *a)
         if (a->link == AGENT_IDLE)
             problem_note(a, &attempt->to, PROBLEM_SILENCE, OBSTACLE_NETWORK, "it does not answer");
     }
+}
+
+/* ---- lookups ---- */
+
+/* Removes the lookup with this number from its host's list, and sets *host. False if there is none. */
+static bool take_lookup(struct agent *a, uint64_t conn, size_t *host)
+{
+    for (*host = 0; *host < a->config.host_count; (*host)++) {
+        struct known_host *known = &a->rounds.hosts[*host];
+
+        for (size_t i = 0; i < known->lookup_count; i++) {
+            if (known->lookups[i].conn != conn)
+                continue;
+            ARRAY_REMOVE(known->lookups, known->lookup_count, i);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void close_lookup(struct agent *a, struct known_host *host, size_t index)
+{
+    agent_act_close(a, host->lookups[index].conn, false);
+    ARRAY_REMOVE(host->lookups, host->lookup_count, index);
+}
+
+/*
+ * Starts a lookup of the present host. As with attempts, the oldest one is kept for connect_timeout, since
+ * the name service may be slow. The new one is for a query that was lost, which the resolver repeats only
+ * after 5 s.
+ */
+static void start_lookup(struct agent *a)
+{
+    struct known_host *host = &a->rounds.hosts[a->host];
+
+    while (host->lookup_count > 0 &&
+           a->now_ms - host->lookups[0].began_ms >= a->config.timing.connect_timeout_ms)
+        close_lookup(a, host, 0);
+    if (host->lookup_count == AGENT_LOOKUPS_MAX)
+        close_lookup(a, host, AGENT_LOOKUPS_MAX - 1);
+    host->lookups[host->lookup_count++] = (struct lookup){++a->rounds.last_conn, a->now_ms};
+    agent_act_resolve(a, a->rounds.last_conn);
 }
 
 /* ---- refused certificates ---- */
@@ -233,32 +284,18 @@ static void enter_phase(struct agent *a, enum agent_link phase, uint64_t next_ms
     a->rounds.refusals.is_pausing = false;
 }
 
-static void close_lookup(struct agent *a, struct known_host *host)
-{
-    if (host->lookup != 0)
-        agent_act_close(a, host->lookup, false);
-    host->lookup = 0;
-}
-
 /*
- * Begins a round with a lookup, unless an earlier round's is still running. If the host's addresses are known,
- * the lookup only gets a head start: they are nearly always still right, and a failing name service must not
- * cost the vote. Without the head start, an old arbiter that still runs would beat a changed record.
+ * Begins a round with a lookup. If the host's addresses are known, the lookup only gets a head start: they
+ * are nearly always still right, and a failing name service must not cost the vote. Without the head start,
+ * an old arbiter that still runs would beat a changed record.
  */
 static void begin_round(struct agent *a)
 {
     const struct timing *timing = &a->config.timing;
-    struct known_host *host = &a->rounds.hosts[a->host];
-    uint32_t wait_ms = host->count > 0 ? timing->attempt_ms : timing->connect_timeout_ms;
+    bool is_known = a->rounds.hosts[a->host].count > 0;
 
-    if (a->now_ms - host->lookup_began_ms >= timing->connect_timeout_ms)
-        close_lookup(a, host);
-    if (host->lookup == 0) {
-        host->lookup = ++a->rounds.last_conn;
-        host->lookup_began_ms = a->now_ms;
-        agent_act_resolve(a, host->lookup);
-    }
-    enter_phase(a, AGENT_RESOLVING, host->lookup_began_ms + wait_ms);
+    start_lookup(a);
+    enter_phase(a, AGENT_RESOLVING, a->now_ms + (is_known ? timing->attempt_ms : timing->connect_timeout_ms));
 }
 
 /* Begins to try all known addresses of the host, starting at the index `first`. */
@@ -297,6 +334,11 @@ static void end_round(struct agent *a)
         return;
     }
     count_failed_host(a);
+    /*
+     * While a lease runs out, a slow host must not draw this node away from the arbiter that has granted it.
+     */
+    if (a->config.host_count > 1 && vote_rides(a))
+        close_attempts(a);
     a->host = (a->host + 1) % a->config.host_count;
     if (a->group != 0 && r->failed < a->config.host_count) {
         begin_round(a);
@@ -343,6 +385,7 @@ void rounds_advance(struct agent *a)
 static void reset_backoff(struct agent *a)
 {
     a->rounds.failed = 0;
+    a->rounds.has_asked_again = false;
     a->rounds.pause_ms = a->config.timing.pause_ms_min;
 }
 
@@ -372,15 +415,12 @@ void rounds_resume(struct agent *a)
     rounds_advance(a);
 }
 
-/* Closes all attempts and lookups, and forgets how fast the addresses have answered. */
 static void close_all(struct agent *a)
 {
-    while (a->rounds.attempt_count > 0)
-        close_attempt(a, 0);
+    close_attempts(a);
     for (struct known_host *host = a->rounds.hosts; host < a->rounds.hosts + AGENT_HOSTS_MAX; host++) {
-        close_lookup(a, host);
-        for (uint32_t i = 0; i < host->count; i++)
-            host->addresses[i].answer_ms = 0;
+        while (host->lookup_count > 0)
+            close_lookup(a, host, 0);
     }
 }
 
@@ -389,6 +429,23 @@ void rounds_stop(struct agent *a)
     close_all(a);
     rounds_forget_refusals(a);
     enter_phase(a, AGENT_IDLE, AGENT_NEVER);
+}
+
+void rounds_on_ready(struct agent *a)
+{
+    struct known_host *host = &a->rounds.hosts[a->host];
+
+    rounds_stop(a);
+    /*
+     * The session may last for months. By then the other hosts may have moved, and a slow answer from this
+     * host is no reason to wait for longer than usual.
+     */
+    for (size_t i = 0; i < a->config.host_count; i++) {
+        if (i != a->host)
+            a->rounds.hosts[i].count = 0;
+    }
+    for (uint32_t i = 0; i < host->count; i++)
+        host->addresses[i].answer_ms = MIN(host->addresses[i].answer_ms, a->config.timing.attempt_ms / 2);
 }
 
 void rounds_forget_addresses(struct agent *a)
@@ -444,6 +501,8 @@ static void on_addresses(struct agent *a, size_t host, const struct agent_lookup
     struct rounds *r = &a->rounds;
     bool has_new = take_addresses(&r->hosts[host], result);
 
+    while (r->hosts[host].lookup_count > 0)
+        close_lookup(a, &r->hosts[host], 0);
     for (size_t i = r->attempt_count; i-- > 0;) {
         if (!rounds_know(a, &r->attempts[i].to))
             close_attempt(a, i);
@@ -459,25 +518,37 @@ static void on_addresses(struct agent *a, size_t host, const struct agent_lookup
 
 void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result)
 {
-    size_t host = 0;
+    size_t host;
 
-    while (host < a->config.host_count && a->rounds.hosts[host].lookup != conn)
-        host++;
-    if (conn == 0 || host == a->config.host_count)
+    if (!take_lookup(a, conn, &host))
         return;
-    a->rounds.hosts[host].lookup = 0;
     if (result->count > 0) {
         on_addresses(a, host, result);
     } else {
         problem_on_failed_lookup(a, host, result->text);
-        if (host == a->host && a->rounds.phase == AGENT_RESOLVING)
+        if (host == a->host && a->rounds.phase == AGENT_RESOLVING && conn == a->rounds.last_conn)
             do_without_lookup(a);
     }
     rounds_advance(a);
 }
 
+/*
+ * Returns whether to turn a winner down, and give the name service one more chance. If several lookups
+ * are unanswered, the line has probably been dead, and the record may have changed meanwhile. A node whose
+ * lease is running out has no time for that.
+ */
+static bool must_ask_again(const struct agent *a)
+{
+    const struct rounds *r = &a->rounds;
+
+    if (a->link != AGENT_IDLE || vote_rides(a))
+        return false;
+    return r->hosts[a->host].lookup_count > 1 && !r->has_asked_again;
+}
+
 void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate)
 {
+    struct rounds *r = &a->rounds;
     struct known_address *known;
     struct attempt attempt;
 
@@ -488,11 +559,21 @@ void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate)
     known->answer_ms = a->now_ms - attempt.began_ms;
     /* An address that comes second gets another attempt if the winner's handshake fails. */
     known->is_due = link_is_in_handshake(a);
-    if (!link_can_adopt(a, known->answer_ms)) {
+    if (attempt.to.host != a->host || !link_can_adopt(a, known->answer_ms)) {
         agent_act_close(a, conn, false);
         rounds_advance(a);
         return;
     }
+    if (must_ask_again(a)) {
+        r->has_asked_again = true;
+        agent_act_close(a, conn, false);
+        close_attempts(a);
+        begin_round(a);
+        return;
+    }
+    /* The first NO is due when an earlier attempt is overdue, and the handshake must not delay that. */
+    if (r->attempt_count > 0 && r->attempts[0].conn < conn)
+        a->first_wait_until_ms = MIN(a->first_wait_until_ms, r->attempts[0].overdue_ms);
     enter_phase(a, AGENT_CONNECTING, a->now_ms);
     link_adopt(a, &attempt, has_certificate);
 }

@@ -140,11 +140,14 @@ static struct open_socket opened_by(struct sockets *sockets, const struct agent_
 
 static void on_resolve(struct sockets *sockets, const struct agent_action *action)
 {
+    size_t count = 0;
+
     for (size_t i = 0; i < sockets->lookup_count; i++) {
-        if (sockets->lookups[i].host == action->host) {
-            fail(sockets, "LEAK", "starts a second lookup of the same host");
-            return;
-        }
+        count += sockets->lookups[i].host == action->host;
+    }
+    if (count == AGENT_LOOKUPS_MAX) {
+        fail(sockets, "LEAK", "has more than AGENT_LOOKUPS_MAX lookups of one host");
+        return;
     }
     sockets->lookups[sockets->lookup_count++] = opened_by(sockets, action);
 }

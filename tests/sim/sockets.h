@@ -20,7 +20,7 @@ struct open_socket {
 };
 
 struct sockets {
-    struct open_socket lookups[AGENT_HOSTS_MAX]; /* oldest first */
+    struct open_socket lookups[AGENT_HOSTS_MAX * AGENT_LOOKUPS_MAX]; /* oldest first */
     size_t lookup_count;
     struct open_socket attempts[AGENT_ATTEMPTS_MAX]; /* oldest first */
     size_t attempt_count;

@@ -338,10 +338,10 @@ static void test_halves_mutations(void)
     test_halves_mutation("without_agreement", 1);
     test_halves_mutation("reduced_unconfirmed", 1);
     test_halves_mutation("any_confirmation", 623);
-    test_halves_mutation("not_renewed", 48626);
+    test_halves_mutation("not_renewed", 5249);
     test_halves_mutation("not_relayed", 39696);
     test_halves_mutation("overlap_waits", 1);
-    test_halves_mutation("instant_withdrawal", 326);
+    test_halves_mutation("instant_withdrawal", 626);
     test_halves_mutation("partner_forgotten", 1);
     test_halves_mutation("later_ring_ignored", 390);
     test_halves_mutation("lease_survives_ring", 1);

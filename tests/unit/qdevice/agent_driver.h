@@ -18,7 +18,9 @@ struct agent_driver_multicast {
     size_t size;
 };
 
-/* A lookup or TCP attempt that the agent has begun. The driver's addresses are the texts "0", "1" and so on. */
+/*
+ * A lookup or TCP attempt that the agent has begun. The driver's addresses are the texts "0", "1" and so on.
+ */
 struct agent_driver_request {
     uint64_t conn;
     bool is_lookup;
@@ -34,7 +36,7 @@ struct agent_driver {
     uint64_t now_ms;
     uint32_t random;
     /* The requests that are neither answered nor closed, the oldest first. */
-    struct agent_driver_request requests[AGENT_HOSTS_MAX + AGENT_ATTEMPTS_MAX];
+    struct agent_driver_request requests[AGENT_HOSTS_MAX * AGENT_LOOKUPS_MAX + AGENT_ATTEMPTS_MAX];
     size_t request_count;
     uint32_t attempt_total;                 /* counts all TCP attempts since the start */
     struct agent_driver_request connection; /* the adopted attempt; its `conn` is 0 once it is closed */
@@ -76,7 +78,8 @@ void agent_driver_fini(struct agent_driver *driver);
 
 /*
  * Each of the following functions gives the agent an event, and returns its actions in driver->output. An
- * event without a `conn` is about the newest lookup, the connection, or the newest attempt, as its type allows.
+ * event without a `conn` is about the newest lookup, the connection, or the newest attempt, as its type
+ * allows.
  */
 const char *agent_driver_step(struct agent_driver *driver, struct agent_event *event);
 const char *agent_driver_config(struct agent_driver *driver);

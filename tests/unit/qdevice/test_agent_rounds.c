@@ -23,7 +23,8 @@ static struct {
     } at[AGENT_ADDRESSES_MAX];
     const char *records[2]; /* each host's addresses, one hexadecimal digit each */
     uint32_t lookup_ms;
-    enum agent_link step; /* the connection's step of the handshake */
+    uint64_t dns_since_ms; /* earlier queries were lost */
+    enum agent_link step;  /* the connection's step of the handshake */
     uint64_t step_began_ms;
     uint32_t answered_echo;
 } site;
@@ -49,7 +50,7 @@ static void answer_lookup(struct agent_driver_request lookup)
     struct agent_event event = {.type = AGENT_EV_RESOLVED, .conn = lookup.conn, .u.resolved = &result};
     unsigned address;
 
-    if (d.now_ms < lookup.began_ms + site.lookup_ms)
+    if (d.now_ms < lookup.began_ms + site.lookup_ms || lookup.began_ms < site.dns_since_ms)
         return;
     for (const char *digit = site.records[lookup.host]; sscanf(digit, "%1x", &address) == 1; digit++)
         snprintf(result.addresses[result.count++].text, sizeof(result.addresses[0].text), "%u", address);
@@ -184,16 +185,41 @@ TEST(addresses_start_250_ms_apart_and_stay_open)
     assert_string_equal(agent_driver_pass(&d, 351), "RESOLVE a");
 }
 
-TEST(returning_arbiter_is_found_within_a_round_even_without_dns)
+TEST(changed_record_is_followed_within_a_round_after_line_and_dns_were_dark)
 {
-    for (uint32_t dark_ms = 3000; dark_ms < 20000; dark_ms += 370) {
-        start_session("10", NULL);
+    for (uint32_t dark_ms = 4000; dark_ms < 20000; dark_ms += 370) {
+        start_session("0", NULL);
         put(0, SILENT, 0);
-        site.lookup_ms = UINT32_MAX;
+        site.records[0] = "1";
+        site.dns_since_ms = d.now_ms + dark_ms;
         run_for(dark_ms);
         put(0, LIVE, 0);
-        expect_session_within(1900, 0);
+        put(1, LIVE, 0);
+        expect_session_within(800, 1);
     }
+}
+
+TEST(slow_second_host_does_not_take_a_node_whose_arbiter_restarts)
+{
+    for (uint32_t away_ms = 200; away_ms <= 1400; away_ms += 200) {
+        start_session("0", "1");
+        put(0, PORT_CLOSED, 0);
+        put(1, LIVE, 1000);
+        disconnect(d.connection.conn, OBSTACLE_UNKNOWN);
+        run_for(away_ms);
+        put(0, LIVE, 0);
+        expect_session_within(1000, 0);
+    }
+}
+
+TEST(nearer_mute_address_does_not_overtake_one_that_has_worked)
+{
+    start("01", NULL);
+    put(0, LIVE, 400);
+    run_for(3000);
+    put(1, MUTE, 0);
+    disconnect(d.connection.conn, OBSTACLE_UNKNOWN);
+    expect_session_within(1800, 0);
 }
 
 TEST(hours_of_a_dark_line_cost_few_sockets_and_leak_none)
@@ -209,7 +235,7 @@ TEST(hours_of_a_dark_line_cost_few_sockets_and_leak_none)
         for (int second = 0; second < 2 * 3600; second++) {
             site.lookup_ms = second < 3600 ? 0 : UINT32_MAX;
             run_for(1000);
-            assert_in_range(d.request_count, 0, cases[i].sockets + 1); /* and one lookup */
+            assert_in_range(d.request_count, 0, cases[i].sockets + AGENT_LOOKUPS_MAX);
         }
         assert_in_range(d.attempt_total / 120, 60, cases[i].attempts_per_minute);
         put(0, LIVE, 0);
@@ -227,6 +253,10 @@ TEST(slow_handshake_does_not_delay_the_first_no)
     assert_string_equal(agent_driver_pass(&d, 1000), "NO");
     assert_string_equal(agent_driver_pass(&d, 6999), "");
     assert_string_equal(agent_driver_pass(&d, 1), "CLOSE");
+    start("01", NULL);
+    put(1, MUTE, 0);
+    run_for(620);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
 static void start_searching(void)
@@ -235,7 +265,7 @@ static void start_searching(void)
     put(0, SILENT, 0);
     site.lookup_ms = UINT32_MAX;
     run_for(5000);
-    assert_int_equal(d.request_count, 5);
+    assert_int_equal(d.request_count, 4 + AGENT_LOOKUPS_MAX);
 }
 
 TEST(attempts_and_lookups_end_with_a_hung_core_a_stop_or_new_settings)
@@ -334,6 +364,31 @@ TEST(slow_lookup_finds_a_moved_arbiter_with_one_host_or_several)
             expect_session_within(is_list ? 8000 : 5200, 1);
         }
     }
+}
+
+TEST(lost_query_does_not_cost_the_vote_when_the_arbiter_moves)
+{
+    start_session("0", NULL);
+    put(0, PORT_CLOSED, 0);
+    put(1, LIVE, 0);
+    site.records[0] = "1";
+    site.dns_since_ms = d.now_ms + 200;
+    disconnect(d.connection.conn, OBSTACLE_UNKNOWN);
+    expect_session_within(1000, 1);
+}
+
+TEST(host_that_was_left_long_ago_is_looked_up_however_slow_that_is)
+{
+    start_session("0", "1");
+    put(0, SILENT, 0);
+    put(1, LIVE, 0);
+    run_for(10000);
+    put(0, LIVE, 0);
+    put(1, SILENT, 0);
+    put(2, LIVE, 0);
+    site.records[0] = "2";
+    site.lookup_ms = 1000;
+    expect_session_within(6000, 2);
 }
 
 TEST(rotated_or_repeated_records_do_not_disturb_an_attempt)

@@ -103,7 +103,7 @@ TEST(numeric_address_is_resolved_without_a_lookup_process)
     struct q_failure why;
 
     for (unsigned i = 0; i < 2; i++) {
-        assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, 0, addresses[i], 0, &why), Q_OK);
+        assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, addresses[i], 0, &why), Q_OK);
         assert_int_equal(arbiter_link.resolvers[0].pid, 0);
         assert_int_equal(resolved, i);
         qb_loop_run(loop);
@@ -117,9 +117,9 @@ TEST(result_of_a_superseded_lookup_is_discarded)
 {
     struct q_failure why;
 
-    assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, 0, "192.0.2.1", 0, &why), Q_OK);
+    assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, "192.0.2.1", 0, &why), Q_OK);
     arbiter_link_close(&arbiter_link, 1, false);
-    assert_int_equal(arbiter_link_resolve(&arbiter_link, 2, 1, "192.0.2.2", 0, &why), Q_OK);
+    assert_int_equal(arbiter_link_resolve(&arbiter_link, 2, "192.0.2.2", 0, &why), Q_OK);
     qb_loop_run(loop);
     assert_int_equal(resolved, 1);
     assert_string_equal(found.addresses[0].text, "192.0.2.2");
