@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Draws a round from a seed: the cluster, its accidents, and their timing. Nothing else influences the plan.
+"""Draws a round from a seed: the cluster, its site, its accidents, and their timing. Nothing else influences the plan.
 
 Any change here gives every seed another meaning. Choose the seeds in .ci/run again afterwards (`soak_accidents.py
 --plan`).
@@ -8,12 +8,15 @@ Any change here gives every seed another meaning. Choose the seeds in .ci/run ag
 import dataclasses
 import random
 
+from lab import untidy
 from lab.conf import ClusterConfig
 
 ARBITER = 0
 """The number of the arbiter's host; a node's host has the node's ID."""
 
 _SHAPES = ((2, "ffsplit"), (4, "ffsplit"), (2, "lms"), (4, "lms"))
+_LIVE_ADDRESSES = (untidy.LIVE_4, untidy.LIVE_6)
+_DEAD_ADDRESSES = (untidy.SILENT_4, untidy.SILENT_6, untidy.NO_ROUTE_6, untidy.ABSENT_4, untidy.CLOSED_4)
 _NETWORK_WEIGHTS = {"partition": 9, "isolate": 2, "one-way loss": 2, "unplug": 3}
 _HOST_WEIGHTS = {"kill": 4, "restart": 4, "pause": 4, "pause host": 3, "power loss": 3, "reboot": 2}
 _DURATIONS_S = ((0.2, 3), (3, 12), (12, 25), (25, 40))
@@ -67,11 +70,12 @@ class Plan:
     seed: int
     config: ClusterConfig
     accidents: tuple
+    site: untidy.Site
 
     def __str__(self):
         return "\n".join(
             [
-                f"seed {self.seed}: {self.config.nodes} nodes, {self.config.algorithm}",
+                f"seed {self.seed}: {self.config.nodes} nodes, {self.config.algorithm}, {self.site}",
                 *(f"{accident.at_s:8.1f}  {accident}" for accident in self.accidents),
             ]
         )
@@ -100,7 +104,18 @@ def draw(seed):
                 ([nodes], [rng.choice(config.node_ids)], config.node_ids)
             )  # the last node tends to lose a tie
             bursts.append(Accident(at_s + rng.uniform(0, 1), 0, "burst", tuple(senders)))
-    return Plan(seed, config, tuple(sorted(accidents + bursts, key=lambda accident: accident.at_s)))
+    return Plan(seed, config, tuple(sorted(accidents + bursts, key=lambda accident: accident.at_s)), _site(seed))
+
+
+def _site(seed):
+    """Draws the way to the arbiter. It has a generator of its own, so that it does not affect the accidents."""
+    rng = random.Random(f"site {seed}")
+    round_trip_ms = rng.choice((0, rng.randint(1, 100), rng.randint(100, 300), 300))
+    if rng.random() < 0.25:
+        return untidy.Site((), round_trip_ms)
+    addresses = rng.sample(_LIVE_ADDRESSES, rng.choice((1, 2))) + rng.sample(_DEAD_ADDRESSES, rng.choice((0, 1, 1, 2)))
+    rng.shuffle(addresses)
+    return untidy.Site(tuple(addresses), round_trip_ms)
 
 
 def _next_start_s(rng, previous, ring_change_s):

@@ -355,7 +355,8 @@ def run(lab, plan, arbiter, arbiter_options=()):
         f"seed {plan.seed}; in the daemons' logs it is {time.strftime('%H:%M:%S')}.{time.time_ns() // 10**6 % 1000:03}"
     )
     lab.arbiter(arbiter, arbiter_options)
-    cluster = lab.cluster(wait=False, **vars(plan.config))
+    cluster, _ = plan.site.build(lab, **vars(plan.config))
+    cluster.start()
     record = Record(plan.config, lab.core_flavour, lab.device_flavour)
     round_ = _Round(lab, cluster, record)
     record.not_healed = round_.wait_healthy()
