@@ -50,6 +50,18 @@ static void recalculate(struct node *node, bool allow_decrease)
     node->cluster->dirty = true;
 }
 
+/*
+ * Returns how long a relapse may last. Our agent repeats its poll as soon as it is told of the relapse. Any
+ * other device may miss a poll, and then votequorum drops the vote.
+ */
+static uint32_t relapse_limit_ms(const struct node *node)
+{
+    if (node->ops->ours && node->device != NULL && !node->device_paused) {
+        return AGENT_RELAPSE_MS;
+    }
+    return node->cluster->settings.timeout_ms;
+}
+
 /* Recounts the votes outside a synchronisation, and reports a change of quorum. */
 static void refresh(struct node *node, bool allow_decrease)
 {
@@ -59,6 +71,12 @@ static void refresh(struct node *node, bool allow_decrease)
         return;
     }
     recalculate(node, allow_decrease);
+    /*
+     * Our agent cannot see a relapse that does not make the node quorate, until a reload lowers the quorum.
+     */
+    if (node->view.relapsed && node->view.quorate && !before && node->ops->ours) {
+        node->view.relapse_until_ms = node_clock_reaches(node, node_clock(node) + relapse_limit_ms(node));
+    }
     if (node->view.quorate != before) {
         NOTE(node->world, node, "%s (%u of %u)", node->view.quorate ? "quorate" : "INQUORATE",
              total_votes(node, node->view.cast), node->view.quorum);
@@ -143,18 +161,6 @@ void model_votequorum_on_ring(struct node *node)
     if (node->view.sync_waiting) {
         arm(node, node->cluster->settings.sync_timeout_ms);
     }
-}
-
-/*
- * Returns how long a relapse may last. Our agent repeats its poll as soon as it is told of the relapse. Any
- * other device may miss a poll, and then votequorum drops the vote.
- */
-static uint32_t relapse_limit_ms(const struct node *node)
-{
-    if (node->ops->ours && node->device != NULL && !node->device_paused) {
-        return AGENT_RELAPSE_MS;
-    }
-    return node->cluster->settings.timeout_ms;
 }
 
 /* Models a relapse: the new ring delivers an old vote flag. `a` is node->boot, `b` the ring's number. */
