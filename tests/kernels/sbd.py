@@ -224,7 +224,12 @@ def cases():
     check(rows, f"no table of SBD timeouts in {MANUAL}")
     for arbiter, device, *numbers in rows:
         values = [int(number) for number in numbers]
-        if device == "Quorate":
+        if arbiter == "distant":
+            plan += [
+                (f"distant_{name}", Setup(MIXES[name], *values), [frozen_device, power_loss])
+                for name in ("ours", "upstream_core")
+            ]
+        elif device == "Quorate":
             ours = Setup(MIXES["ours"], *values)
             plan += [
                 ("old_values", dataclasses.replace(ours, fence_wait_s=2 * ours.watchdog_s), [unsafe]),
