@@ -59,6 +59,21 @@ class Measurement:
 def add_options(parser):
     parser.add_argument("--jobs", type=int, default=24, help="clusters at a time (default %(default)s)")
     parser.add_argument("--keep", action="store_true", help="keep the logs and timelines")
+    parser.add_argument(
+        "--build",
+        action="append",
+        default=[],
+        type=os.path.abspath,
+        metavar="DIR",
+        help="add a column for the device and arbiter of another build; may be repeated",
+    )
+
+
+def missing(options):
+    """Returns what the machine or one of the builds lacks, in words that follow "needs"; empty if nothing."""
+    if "Q_BUILD" not in os.environ:
+        return "Q_BUILD, the directory of our build"
+    return runner.missing() or next(filter(None, map(runner.foreign_paths, options.build)), "")
 
 
 def measure(rows, columns, options):

@@ -17,7 +17,6 @@ sys.path.insert(0, str(HERE.parent / "integration"))
 sys.dont_write_bytecode = True
 
 import parallel
-from lab import runner
 from lab.outages import ROWS
 from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START
 from parallel import Column
@@ -37,13 +36,6 @@ def parse_arguments():
         help="only this row; may be repeated: %(choices)s",
     )
     parser.add_argument("--column", action="append", choices=MIXES, help="only this column; may be repeated")
-    parser.add_argument(
-        "--build",
-        action="append",
-        default=[],
-        metavar="DIR",
-        help="add a column for the device and arbiter of another build; may be repeated",
-    )
     parallel.add_options(parser)
     return parser.parse_args()
 
@@ -72,8 +64,7 @@ def print_table(rows, columns, results):
 
 def main():
     arguments = parse_arguments()
-    lacking = runner.missing() if "Q_BUILD" in os.environ else "Q_BUILD, the directory of our build"
-    lacking = lacking or next(filter(None, map(runner.foreign_paths, arguments.build)), "")
+    lacking = parallel.missing(arguments)
     if lacking:
         print(f"without_arbiter.py needs {lacking}", file=sys.stderr)
         return 1
