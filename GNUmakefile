@@ -132,6 +132,7 @@ release:
 	    build/static/NOTICES build/release
 	@tar -C build/static/libraries/sources --sort=name --owner=0 --group=0 --transform 's/^packages/quorate-static-sources/' \
 	    -cf build/release/quorate-static-sources.tar packages
+	@install -D -m 644 -t build/release/debug build/debs/*/*/debug/* $(ARCHS:%=build/static/quorate-%.debug)
 	@cd build/release && sha256sum NOTICES quorate* >SHA256SUMS
 	@ls -d build/release/*
 

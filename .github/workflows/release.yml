@@ -59,4 +59,4 @@ jobs:
           for tag in "${GITHUB_REF_NAME#v}" latest; do
             podman manifest push --all arbiter "docker://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/quorate-arbiter:$tag"
           done
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --notes "See CHANGELOG.md." NOTICES SHA256SUMS quorate*
+      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --notes "See CHANGELOG.md." NOTICES SHA256SUMS quorate* debug/*

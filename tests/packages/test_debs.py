@@ -83,6 +83,17 @@ def test_resource_agent_starts_sees_and_stops_the_arbiter(configured):
     )
 
 
+def test_debug_symbols_make_a_core_dump_readable(configured, tmp_path):
+    must("ls build/packages/debug/quorate_*.buildinfo")
+    install("./build/packages/debug/quorate-arbiter-dbgsym_*.ddeb")
+    in_own_network(
+        f"gdb -batch -ex 'catch syscall listen' -ex run -ex 'gcore {tmp_path}/core' --args corosync-qnetd -f -s off"
+    )
+    backtrace = must(f"gdb -batch -ex backtrace corosync-qnetd {tmp_path}/core")
+    must("dpkg --purge quorate-arbiter-dbgsym")
+    assert re.search(r" main \(.*qnetd/main\.c:\d+", backtrace), backtrace
+
+
 def test_pcs_sees_and_kills_the_core(configured):
     in_own_network(
         """corosync
