@@ -4,11 +4,11 @@
 
 #include "quorate/commands/setup.h"
 
-bool setup_ask(const char *question)
+static bool ask_to_continue(void)
 {
     char answer[256];
 
-    fprintf(stderr, "%s [y/N] ", question);
+    fputs("Continue? [y/N] ", stderr);
     return fgets(answer, sizeof(answer), stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
 }
 
@@ -24,5 +24,5 @@ enum q_err setup_confirm(const struct setup_options *options, bool is_risky, str
                       "Nothing was changed. To go ahead despite the warning, add --force.");
     if (!can_ask)
         return q_fail(why, Q_ERR_INVALID, "Nothing was changed. Without a terminal, confirm with --yes.");
-    return setup_ask("Continue?") ? Q_OK : q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
+    return ask_to_continue() ? Q_OK : q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
 }

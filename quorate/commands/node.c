@@ -247,10 +247,9 @@ enum q_err run_join(struct call *call, struct q_failure *why)
     return change_node(options, &request, facts, why);
 }
 
-/* Explains two_node, and returns whether the user wants to set it. */
-static bool offer_two_node(const struct setup_options *options)
+/* Explains two_node. This is not a question, because many users leave in order to add a third node. */
+static void explain_two_node(void)
 {
-    bool can_ask = !options->yes && !options->force && !options->dry_run && isatty(STDIN_FILENO) == 1;
     struct q_buf out = {0};
 
     words_wrap(
@@ -258,10 +257,8 @@ static bool offer_two_node(const struct setup_options *options)
         "Without an arbiter, two nodes lose quorum whenever one of them stops, unless two_node is set. The "
         "price of two_node: in a network partition both nodes keep quorum, so only fencing prevents split "
         "brain, and a node that boots alone waits for the other.");
-    if (!can_ask)
-        text_append(&out, "To set it, add --two-node.\n\n");
+    text_append(&out, "To set it, add --two-node. Do not set it if you are about to add a node.\n\n");
     print_and_free(stdout, &out);
-    return can_ask && setup_ask("Set two_node?");
 }
 
 enum q_err run_leave(struct call *call, struct q_failure *why)
@@ -278,7 +275,7 @@ enum q_err run_leave(struct call *call, struct q_failure *why)
                       "run on both nodes. Leave out --two-node.");
     if (!request.two_node && !conf_file_is_proxmox() && facts_count_configured(&facts->core) == 2 &&
         facts->file.value[CONF_DEVICE_MODEL][0] != '\0')
-        request.two_node = offer_two_node(options);
+        explain_two_node();
     return change_node(options, &request, facts, why);
 }
 

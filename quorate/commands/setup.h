@@ -7,9 +7,6 @@
 
 struct facts;
 
-/* Asks a question on the terminal; the default is no. */
-bool setup_ask(const char *question);
-
 /*
  * Asks "Continue?", unless --yes or --force answers for the user. Pass `is_risky` after a warning that the
  * change is unsafe or reduces fault tolerance. --yes is then not enough. Returns Q_ERR_INVALID for no.

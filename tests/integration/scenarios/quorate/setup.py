@@ -80,8 +80,8 @@ def test_setup_refusals__refused_join_changes_nothing(lab):
 
 @pytest.mark.mixes(*ANY_NODES)
 def test_setup_leave_says_the_price(lab):
-    """With or without two_node, two nodes are worse off without their arbiter. `leave` says how, and offers
-    two_node."""
+    """With or without two_node, two nodes are worse off without their arbiter. `leave` says how, and mentions
+    two_node. Answering yes to every question does not set it."""
     site = Site(lab).join()
     first, second = site.nodes
     before = site.states()
@@ -91,10 +91,10 @@ def test_setup_leave_says_the_price(lab):
     assert site.states() == before, "the state"
     terminal = ["/usr/bin/script", "--quiet", "--return", "--command", shlex.join(admin.command("leave")), "/dev/null"]
     asked = first.host.run(terminal, stdin="y\ny\n")
-    assert asked.status == WAITING and re.search(r"Set two_node\?.*Afterwards.*Continue\?", asked.out, re.S), asked
-    quorate(second, "leave", "--force", status=FAILED, says=['on n1 was "quorate leave --two-node"'])
-    quorate(second, "leave", "--two-node", "--force")
-    assert "two_node: 1" in conf(first), "two_node is set"
+    assert asked.status == WAITING and re.findall(r"(.*) \[y/N\]", asked.out) == ["Continue?"], asked
+    quorate(second, "leave", "--two-node", "--force", status=FAILED, says=['on n1 was "quorate leave"'])
+    quorate(second, "leave", "--force")
+    assert "two_node" not in conf(first), "two_node is not set"
 
 
 @pytest.mark.mixes(*ANY_NODES)
