@@ -265,7 +265,7 @@ static void count_votes(void)
     core->total_votes = facts.device.votes_yes ? core->device_votes : 0;
     for (uint32_t i = 0; i < core->node_count; i++)
         core->total_votes += core->nodes[i].is_member;
-    core->quorum = core->two_node ? 1 : core->expected_votes / 2 + 1;
+    core->quorum = core->two_node && core->total_votes <= 2 ? 1 : core->expected_votes / 2 + 1;
     core->quorate = core->total_votes >= core->quorum;
 }
 

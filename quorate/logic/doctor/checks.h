@@ -41,8 +41,9 @@ check_function check_arbiter_on_node, check_different_arbiters, check_second_arb
     check_not_examined;
 bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t index, struct finding *f);
 /* checks_quorum.c */
-check_function check_two_node_with_device, check_corosync, check_no_quorum, check_node_missing,
-    check_removed_node, check_even_without_device, check_odd_with_ffsplit, check_unequal_votes;
+check_function check_two_node_with_device, check_two_node_with_more_nodes, check_corosync, check_no_quorum,
+    check_node_missing, check_removed_node, check_even_without_device, check_odd_with_ffsplit,
+    check_unequal_votes;
 /* Returns the systemd units that make this host a working node: "corosync corosync-qdevice pacemaker". */
 struct words node_units(const struct facts *facts);
 /* Adds to the remedy the advice to run `quorate confirm-off`, and says when that is safe. */

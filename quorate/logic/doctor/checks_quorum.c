@@ -60,6 +60,27 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/*
+ * Reports two_node in a larger cluster, where it makes every partition of one or two nodes quorate. This
+ * counts listed nodes, not members: a missing node may be running, and a removed one is about to leave.
+ */
+bool check_two_node_with_more_nodes(const struct facts *facts, struct finding *f)
+{
+    uint32_t listed = facts_count_configured(&facts->core);
+
+    if (!facts->core.two_node || listed <= 2)
+        return false;
+    SAY(f->what,
+        "This node runs with two_node in a cluster of %" PRIu32 " nodes: if it is cut off, it keeps quorum, "
+        "and can cause split brain or fence the others.",
+        listed);
+    remedy_add(f,
+               "While more than half of the nodes are online, remove the two_node line from corosync.conf.");
+    remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
+    remedy_add(f, "Afterwards, check each node with `quorate`.");
+    return true;
+}
+
 /* ---- corosync itself ---- */
 
 struct words node_units(const struct facts *facts)

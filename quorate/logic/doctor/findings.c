@@ -39,6 +39,8 @@ static const struct check {
 } checks[] = {
     {CHECK_TWO_NODE_WITH_DEVICE, "two_node_with_device", check_two_node_with_device,
      .severity = SEVERITY_PROBLEM},
+    {CHECK_TWO_NODE_WITH_MORE_NODES, "two_node_with_more_nodes", check_two_node_with_more_nodes,
+     SEVERITY_PROBLEM, .follows = {CHECK_TWO_NODE_WITH_DEVICE}},
     {CHECK_COROSYNC, "corosync", check_corosync, .severity = SEVERITY_PROBLEM},
     {CHECK_CHANGE_UNFINISHED, "change_unfinished", check_change_unfinished, .severity = SEVERITY_PROBLEM},
     {CHECK_CHANGE, "change", check_change, .severity = SEVERITY_WARNING},
@@ -101,7 +103,7 @@ static const struct check {
      .subject = SUBJECT_NODE, .follows = {CHECK_DIFFERENT_ARBITERS, CHECK_NEIGHBOUR_DEVICE},
      .needs = NEEDS_CONNECTION},
     {CHECK_EVEN_WITHOUT_DEVICE, "even_without_device", check_even_without_device, SEVERITY_ADVICE,
-     .follows = {CHECK_TWO_NODE_WITH_DEVICE}, .needs = NEEDS_ALL_NODES},
+     .follows = {CHECK_TWO_NODE_WITH_DEVICE, CHECK_TWO_NODE_WITH_MORE_NODES}, .needs = NEEDS_ALL_NODES},
     {CHECK_NO_RESERVE, "no_reserve", check_no_reserve, SEVERITY_PROBLEM, .ends_with_leave = true,
      .needs = NEEDS_QUORUM},
     {CHECK_STALE_WAIT_INACTIVE, "stale_wait_inactive", check_stale_wait_inactive, SEVERITY_WARNING,

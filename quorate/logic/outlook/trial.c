@@ -537,8 +537,8 @@ static void build_core_input(const struct trial *trial, enum side side, struct c
 {
     const struct core_facts *core = &trial->facts->core;
     const struct node_facts *own = facts_node(core, core->own_id);
-    /* Under two_node the quorum is 1, unless nodes were just removed or the device is a third voter. */
-    bool counts_device = own != NULL && own->has_device_vote;
+    /* Under two_node the quorum is 1, unless nodes were just removed or there is a third voter. */
+    bool has_third_voter = facts_count_configured(core) > 2 || (own != NULL && own->has_device_vote);
 
     input->options = (struct votequorum_options){.wait_for_all = core->wait_for_all,
                                                  .allow_downscale = core->allow_downscale};
@@ -549,7 +549,7 @@ static void build_core_input(const struct trial *trial, enum side side, struct c
                                  .device_votes = core->device_votes,
                                  .quorum = core->quorum,
                                  .expected_votes_barrier = core->expected_votes_barrier,
-                                 .is_shrinking = core->two_node && core->quorum > 1 && !counts_device,
+                                 .is_shrinking = core->two_node && core->quorum > 1 && !has_third_voter,
                                  .members = &input->members.set,
                                  .previous = &input->before.set,
                                  .quorate_with = &input->before.set,

@@ -167,6 +167,7 @@ ROWS = (
     Row("two_plain", (_OURS,)),
     Row("two_node", (_UP,), {"quorum": {"two_node": 1}}),
     Row("two_node_ours", (_OURS,), {"quorum": {"two_node": 1}}),
+    Row("two_node_of_three", (_UP,), {"nodes": 3, "quorum": {"two_node": 1}}),
     Row("tie_breaker", (_OURS,), {"quorum": _ATB}),
     Row("tie_breaker_highest", (_UP,), {"quorum": {**_ATB, "auto_tie_breaker_node": "highest"}}),
     Row("tie_breaker_list", (_OURS,), {"nodes": 4, "quorum": {**_ATB, "auto_tie_breaker_node": "3 1"}}),

@@ -229,6 +229,30 @@ def test_setup_add_and_remove_nodes__first_two_nodes_keep_quorum(lab):
     site.cluster.wait_quorate([1], not_quorate=[2])
 
 
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("count", [3, 4])
+def test_setup_grow_with_two_node__is_a_problem_until_the_key_is_deleted(lab, count):
+    site = Site(lab, nodes=count, listed=2, quorum={"two_node": 1})
+    first, check = site.nodes[0], "two_node_with_more_nodes"
+    assert check not in _findings(first), "two nodes may have two_node"
+    site.list_nodes(count)
+    doctor.wait_first(first, check, f"a cluster of {count} nodes")
+    for node in site.nodes[2:]:
+        admin.boot(node)
+    wait_votes(site.nodes, count)
+    for node in site.nodes:
+        finding = doctor.wait_first(node, check, "remove the two_node line")
+    quorate(first, status=2, says=["both sides keep quorum"])
+    admin.write_conf(site.nodes, re.sub(r" *two_node: 1\n", "", conf(first)))
+    doctor.follow(first, finding, "corosync-cfgtool")
+    for node in site.nodes:
+        doctor.wait_gone(node, check)
+    site.check_kept_quorum(site.nodes[:2])
+    others = list(range(2, count + 1))
+    site.cluster.partition([1], others)
+    site.cluster.wait_quorate(others, not_quorate=[1])
+
+
 @pytest.mark.mixes(*ANY_NODES)
 @pytest.mark.parametrize("count", [2, 4])
 def test_setup_grow_to_odd_number__cluster_needs_no_arbiter(lab, count):
