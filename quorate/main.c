@@ -24,6 +24,7 @@
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
 #include "quorate/logic/words/words.h"
+#include "quorate/programs.h"
 
 #define PROGRAM "quorate"
 /* A daemon that does not answer within this time is reported as hung. */
@@ -349,6 +350,7 @@ int main(int argc, char **argv)
     const struct command *command = parse(argc, argv, &call, &why);
     enum q_err err;
 
+    programs_extend_path();
     words_set_time_zone(clock_utc_offset_s);
     if (command != NULL && call.help)
         return conclude(&call, print_help(call.words[0], &why), &why);

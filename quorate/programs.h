@@ -24,6 +24,9 @@
 #endif
 #define PROGRAM_REPORT Q_BINDIR "/quorate-report" /* the static executable has no such command */
 
+/* Appends the system's directories to $PATH, which lacks /usr/sbin after a plain `su`, and under cron. */
+void programs_extend_path(void);
+
 /*
  * Calls capture_run without a time limit, for any mode but CAPTURE_OUTPUT. Returns the exit status, or -1 if
  * the program could not be started or was killed.

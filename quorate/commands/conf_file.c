@@ -176,6 +176,20 @@ static enum q_err write_text(const char *path, const char *model, const struct q
     return err;
 }
 
+/* Checks that corosync accepts the present file, and that the tool for the reload can be run. */
+static enum q_err check_with_corosync(struct q_failure *why)
+{
+    int status = programs_run((const char *[]){"corosync", "-t", NULL}, CAPTURE_SHOW_NOTHING);
+
+    if (status < 0)
+        return q_fail(why, Q_ERR_INVALID, "Cannot run corosync -t. Check that corosync is in PATH.");
+    if (status > 0)
+        return q_fail(why, Q_ERR_INVALID, COROSYNC_CONF " has an error, which corosync -t shows.");
+    if (programs_run((const char *[]){"corosync-cfgtool", "-h", NULL}, CAPTURE_SHOW_NOTHING) < 0)
+        return q_fail(why, Q_ERR_INVALID, "Cannot run corosync-cfgtool. Check that it is in PATH.");
+    return Q_OK;
+}
+
 /* On Proxmox, taking the lock proves that the shared file is writable. The local copy is tested too. */
 enum q_err conf_file_stage(const struct conf_file *file, struct q_failure *why)
 {
@@ -183,9 +197,9 @@ enum q_err conf_file_stage(const struct conf_file *file, struct q_failure *why)
 
     if (file->edit.changes.size == 0)
         return Q_OK;
-    if (programs_run((const char *[]){"corosync", "-t", NULL}, CAPTURE_SHOW_NOTHING) > 0)
-        return q_fail(why, Q_ERR_INVALID, COROSYNC_CONF " has an error, which corosync -t shows.");
-    err = lock(file, LOCK_EXPIRY_MS, why);
+    err = check_with_corosync(why);
+    if (err == Q_OK)
+        err = lock(file, LOCK_EXPIRY_MS, why);
     if (err != Q_OK)
         return err;
     unlock(file);

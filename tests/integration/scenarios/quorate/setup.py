@@ -78,6 +78,29 @@ def test_setup_refusals__refused_join_changes_nothing(lab):
     assert site.states() == before, "the state"
 
 
+@pytest.mark.ci
+def test_setup_after_plain_su__finds_the_programs_in_sbin(lab):
+    site = Site(lab)
+    first, second = site.nodes
+    site.stage_certificates()
+
+    def join(node, status, phrase):
+        result = node.host.run(admin.command(*site.joining, "--yes"), env={"PATH": "/usr/bin:/bin"}, timeout_s=240)
+        assert result.status == status and phrase in result.out + result.err, result
+
+    for name in ("corosync", "corosync-cfgtool"):
+        run(first.host, "/usr/bin/mount", "--bind", "/dev/null", f"/usr/sbin/{name}")
+        join(first, FAILED, f"Cannot run {name}")
+        run(first.host, "/usr/bin/umount", f"/usr/sbin/{name}")
+    good = conf(first)
+    admin.write_conf([first], good.replace("logging {", "logging {\n    syslog_facility: nonsense"))
+    join(first, FAILED, "corosync -t shows")
+    admin.write_conf([first], good)
+    join(first, WAITING, "Waiting for n2")
+    join(second, 0, "The cluster has 3 of 3 votes.")
+    wait_idle(site.nodes)
+
+
 @pytest.mark.mixes(*ANY_NODES)
 def test_setup_leave_says_the_price(lab):
     """With or without two_node, two nodes are worse off without their arbiter. `leave` says how, and mentions
