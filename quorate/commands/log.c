@@ -82,7 +82,7 @@ static enum q_err print_history(const struct facts *facts, bool json, struct q_f
     json_t *events;
 
     if (geteuid() != 0)
-        return q_fail(why, Q_ERR_IO, "Only root can read this node's history.");
+        return q_fail(why, Q_ERR_IO, "Only root can read this node's history. Use sudo.");
     events = json_from_history(facts, !json);
     if (events == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "There is not enough memory for this node's history.");

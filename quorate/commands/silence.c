@@ -17,6 +17,14 @@
 #include "quorate/gather/gather.h"
 #include "quorate/logic/doctor/silences.h"
 
+/* Reports the error in errno, after an attempt to `verb` the file. */
+static enum q_err fail(struct q_failure *why, const char *verb, const char *path)
+{
+    if (geteuid() != 0 && arbiter_data_dir() == NULL)
+        return q_fail(why, Q_ERR_ACCESS, "Run this command with sudo.");
+    return q_fail(why, Q_ERR_IO, "Cannot %s %s: %s.", verb, path, strerror(errno));
+}
+
 enum q_err run_silence(struct call *call, struct q_failure *why)
 {
     const char *name = call->words[1], *subject = call->words[2];
@@ -41,7 +49,7 @@ enum q_err run_silence(struct call *call, struct q_failure *why)
     if (mkdir(gather_silenced_directory(), 0755) == 0 || errno == EEXIST)
         fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
     if (fd < 0)
-        return q_fail(why, Q_ERR_IO, "Cannot create %s: %s.", path, strerror(errno));
+        return fail(why, "create", path);
     close(fd);
     SAY(id, "%s", name);
     if (subject != NULL)
@@ -65,7 +73,7 @@ enum q_err run_unsilence(struct call *call, struct q_failure *why)
         return Q_OK;
     }
     if (errno != ENOENT)
-        return q_fail(why, Q_ERR_IO, "Cannot remove %s: %s.", path, strerror(errno));
+        return fail(why, "remove", path);
     if (findings_can_silence(name, subject, why) != Q_OK)
         return Q_ERR_INVALID;
     printf("Nothing was silenced with exactly these arguments. %s lists what is.\n",

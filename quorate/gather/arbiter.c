@@ -4,6 +4,7 @@
  * listing thousands of clusters never delays a vote. Upstream's answers in text (docs/spec/tools.md section
  * 5.2).
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -358,6 +359,16 @@ void gather_conditions(const json_t *status, struct conditions_facts *conditions
     }
 }
 
+/* Returns whether this host has an arbiter's directory, in which this user may not look for certificates. */
+static bool is_store_closed(void)
+{
+    if (access(arbiter_path(ARBITER_PATH_CERTIFICATES), F_OK) != 0)
+        return false;
+    if (access(CERTS_ARBITER_NSS, X_OK) != 0 && errno == EACCES)
+        return true;
+    return access(CERTS_ARBITER_PEM, X_OK) != 0 && errno == EACCES;
+}
+
 void gather_arbiter(struct facts *facts)
 {
     struct arbiter_facts *arbiter = &facts->arbiter;
@@ -365,12 +376,14 @@ void gather_arbiter(struct facts *facts)
     static bool has_run;
     char path[CERTS_PATH_SIZE];
 
+    if (arbiter->state == SOURCE_ABSENT && is_store_closed())
+        arbiter->state = SOURCE_DENIED;
     /* A missing lock file shows a clean shutdown, because a crash leaves the file behind. */
     has_run = has_run || arbiter->state == SOURCE_ANSWERS;
     arbiter->was_stopped =
         has_run && arbiter->state == SOURCE_ABSENT && access(arbiter_path(ARBITER_PATH_LOCK), F_OK) != 0;
     arbiter->has_data_dir = arbiter_data_dir() != NULL;
-    arbiter->is_set_up = arbiter->has_data_dir ||
+    arbiter->is_set_up = arbiter->has_data_dir || arbiter->state == SOURCE_DENIED ||
                          access(certs_path(CERTS_ARBITER_NSS, "cert9.db", path), F_OK) == 0 ||
                          access(certs_path(CERTS_ARBITER_PEM, CERTS_PEM_SERVER, path), F_OK) == 0;
     if (status != NULL) {

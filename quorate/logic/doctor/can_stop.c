@@ -267,7 +267,7 @@ static void can_stop_host(const struct facts *facts, struct stop_advice *advice)
         consider_clusters(arbiter, advice);
     else if (arbiter->state != SOURCE_ABSENT)
         object(advice, CAN_STOP_UNKNOWN,
-               arbiter->state == SOURCE_DENIED ? "Only root may ask the arbiter on this host."
+               arbiter->state == SOURCE_DENIED ? "Only root may ask the arbiter on this host. Use sudo."
                                                : "The arbiter on this host does not answer.");
 }
 

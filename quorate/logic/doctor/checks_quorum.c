@@ -117,8 +117,8 @@ bool check_corosync(const struct facts *facts, struct finding *f)
         SAY(f->short_what, "No services can be started there.");
         SAY(f->short_remedy, "Run `systemctl start %s` here.", node_units(facts).text);
         if (!facts->file.known && !facts->files_timed_out)
-            remedy_add(f, "This host has no readable corosync.conf. If it runs an arbiter in a data "
-                          "directory, use `quorate --data DIR`. A node needs that file first.");
+            remedy_add(f, "This host has no readable corosync.conf, which a node needs. If you are not root, "
+                          "use sudo. For an arbiter in a data directory, use `quorate --data DIR`.");
         remedy_add(f,
                    "Run `systemctl start %s`. If corosync does not stay up, `journalctl -u corosync -n 30` "
                    "shows why.",

@@ -371,7 +371,7 @@ struct cluster_facts {
 struct arbiter_facts {
     enum source state;
     struct conditions_facts conditions;
-    bool is_set_up; /* this host has an arbiter's certificates */
+    bool is_set_up; /* this host has an arbiter's certificates, or an arbiter's files that we may not read */
     /* The arbiter stopped cleanly while this command was watching. */
     bool was_stopped;
     /* `quorate arbiter` runs the arbiter, not its systemd unit. */

@@ -453,7 +453,7 @@ static enum can_stop without_quorum(const struct core_facts *core, char *text, s
     if (core->state == SOURCE_ANSWERS)
         words_add(text, size, "Unknown. corosync counts no votes, because quorum.provider is not set.");
     else if (core->state == SOURCE_DENIED)
-        words_add(text, size, "Unknown. Only root may ask corosync.");
+        words_add(text, size, "Unknown. Only root may ask corosync. Use sudo.");
     else if (core->state == SOURCE_ABSENT)
         words_add(text, size, "Unknown. corosync is not running here. Ask on another node.");
     else

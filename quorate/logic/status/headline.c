@@ -217,6 +217,11 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
     const struct finding *worst = NULL;
     bool is_serious = findings_worst(findings) == SEVERITY_PROBLEM;
 
+    if (arbiter->state == SOURCE_DENIED) {
+        headline->state = HEADLINE_UNKNOWN;
+        SAY(headline->text, "The state of the arbiter is unknown");
+        return;
+    }
     if (facts->arbiter.state != SOURCE_ANSWERS) {
         headline->state = facts->arbiter.state == SOURCE_ABSENT ? HEADLINE_DOWN : HEADLINE_UNKNOWN;
         SAY(headline->text, "The arbiter %s",

@@ -144,3 +144,22 @@ def test_doctor_two_node_left__finds_the_node_with_the_old_setting(lab):
         "systemctl",
     )
     wait_gone(lab.the_arbiter, "arbiter_daemon")
+
+
+@pytest.mark.ci
+def test_doctor_without_root_on_the_arbiter__says_to_use_sudo(lab):
+    arbiter = lab.arbiter()
+    as_nobody = ["/usr/bin/setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
+    arbiter.host.run(["/usr/bin/chmod", "o=", "/etc/corosync/qnetd/nssdb", "/run/corosync-qnetd"], ok=True)
+
+    def check_answers():
+        for command in ("status", "doctor", "can-stop"):
+            result = arbiter.host.run([*as_nobody, program("quorate/quorate", "ours"), command])
+            assert result.status != 0 and "unknown" in result.out.lower(), result
+            assert "sudo" in result.out and "corosync" not in result.out, result
+
+    check_answers()
+    assert "sudo" in arbiter.host.run([*as_nobody, program("quorate/quorate", "ours"), "silence", "pauses"]).err
+    arbiter.stop()
+    arbiter.host.run(["/usr/bin/rm", "-r", "/run/corosync-qnetd"], ok=True)  # as after a reboot
+    check_answers()
