@@ -38,6 +38,9 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
         else
             remedy_add(f, "Run `systemctl enable --now corosync-qnetd`. If it does not stay up, `journalctl "
                           "-u corosync-qnetd -n 30` shows why.");
+        if (facts_is_node(facts) && !arbiter->has_data_dir)
+            remedy_add(f, "If this host is meant to be only a node, leave that unit disabled instead, and "
+                          "move " Q_CONFDIR "/qnetd aside. Keep that directory, because it contains the CA.");
     }
     return true;
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/base/well_known.h"
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/rescue.h"
@@ -129,6 +130,9 @@ bool check_corosync(const struct facts *facts, struct finding *f)
                 "If this node was off while the configuration changed, corosync exits because of its "
                 "config_version: copy " PROXMOX_OWN_FILE
                 " from a running node. Guests keep running meanwhile, unless HA's watchdog resets the node.");
+        else if (facts_is_arbiter(facts))
+            remedy_add(f,
+                       "If this host is meant to be only an arbiter, move " COROSYNC_CONF " aside instead.");
         return true;
     case SOURCE_DENIED:
         SAY(f->what, "Only root may ask corosync, so nothing is known about the cluster.");

@@ -695,6 +695,8 @@ static enum absence find_absence(const struct facts *facts, const struct finding
     if (findings->has_failed || (needs & lacking) != 0 || is_explained(&check, &f.subject, findings) ||
         find_explanation(name, findings) != NULL)
         return ABSENCE_UNKNOWN;
+    if (check.id == CHECK_COROSYNC && !facts_is_node(facts))
+        return ABSENCE_REMOVED;
     if (needs == NEEDS_ARBITER && facts->arbiter.state != SOURCE_ANSWERS)
         return ABSENCE_REMOVED;
     if ((needs == NEEDS_DEVICE || needs == NEEDS_CONNECTION) && !facts_device_is_configured(facts))
