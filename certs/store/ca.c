@@ -20,7 +20,9 @@ const struct store_owner ca_owner = {
     .nickname = CERTS_NICK_SERVER,
     .file = CERTS_PEM_SERVER,
     .reader_group = "coroqnetd",
-    .missing = "The arbiter has no certificates yet. Create them with corosync-qnetd-certutil -i",
+    .missing =
+        "The arbiter has no certificates. If they were lost, use quorate restore, or else the migration's "
+        "copy in /var/backups. For a new arbiter, create them with corosync-qnetd-certutil -i",
     .trust = 'T',
     .signs = true};
 

@@ -72,7 +72,8 @@ static enum q_err check_files(struct nss_load *l, const char **prefix)
     }
     return q_fail(
         l->why, Q_ERR_NOT_FOUND,
-        "There is no certificate database (cert9.db or cert8.db) in %s. On the arbiter, create it with "
+        "There is no certificate database (cert9.db or cert8.db) in %s. If an arbiter has lost it, use "
+        "quorate restore, or else the migration's copy in /var/backups. On a new arbiter, create it with "
         "corosync-qnetd-certutil -i. On a node, run quorate enrol or corosync-qdevice-net-certutil.",
         dir);
 }
