@@ -128,6 +128,11 @@ def find_last_primary(database):
     return i
 
 
+def compare_copies(database):
+    """Return the node whose copy has the latest row."""
+    return max(database.nodes, key=lambda i: max(database.rows_of_duplicate(i)))
+
+
 def start_confirming(database, i):
     """Start a stale node, and confirm that the other one is off."""
     database.boot(i, with_manager=False)
@@ -236,7 +241,7 @@ def boot_unplugged(database, i):
     database.broken.clear()
 
 
-def idle_node_stops_last(database):
+def idle_node_stops_last(database, choose_first=find_last_primary):
     """n1 runs nothing while n2 writes, and yet has quorum last. Upstream's administrator starts it first."""
     database.wait_promoted(2)
     database.wait(20)
@@ -246,9 +251,9 @@ def idle_node_stops_last(database):
     if not is_ours(database):
         database.boot(1)
         return
-    wait_says(database.lab.the_arbiter, "start n1 first", "was in standby or had Pacemaker stopped")
+    wait_says(database.lab.the_arbiter, "start n1 first", "may have had no working replica")
     boot_unplugged(database, 1)
-    assert find_last_primary(database) == 2, "the logs do not allow n2 to start first"
+    assert choose_first(database) == 2, "the guide does not allow n2 to start first"
     start_confirming(database, 2)
     database.wait_promoted(2)
     database.boot(1)
@@ -265,6 +270,25 @@ def standby_mode(database):
 def stopped_manager(database):
     database.managers[1].stop(timeout_s=START_S)
     idle_node_stops_last(database)
+    if is_ours(database):
+        database.wait_replicating(1)
+
+
+def failed_replica(database):
+    database.fail_replica(1)
+    idle_node_stops_last(database)
+    if is_ours(database):
+        database.wait_replicating(1)
+
+
+def switched_by_hand(database):
+    """Both the arbiter and the logs name n1, so only the data shows that n2 has to start first."""
+    database.switch_by_hand(2)
+    database.set_standby(1, True)
+    database.wait_promoted(2)
+    assert find_last_primary(database) == 1, "the switch was logged"
+    idle_node_stops_last(database, compare_copies)
+    database.set_standby(1, False)
     if is_ours(database):
         database.wait_replicating(1)
 
@@ -451,6 +475,16 @@ ROWS = {
     "redis_standby": Row("The same with Redis", standby_mode, 1, "returns", kind=Redis),
     "stopped": Row("Pacemaker is stopped on n1; n2 is shut down, and 20 s later n1", stopped_manager, 2, "returns"),
     "redis_stopped": Row("The same with Redis", stopped_manager, 2, "returns", kind=Redis),
+    "redis_failed": Row(
+        "Redis: the replica on n1 fails; n2 is shut down, and 20 s later n1", failed_replica, 2, "returns", kind=Redis
+    ),
+    "redis_by_hand": Row(
+        "Redis: n2 is promoted by hand, and n1 put into standby; the same shutdown",
+        switched_by_hand,
+        1,
+        "returns",
+        kind=Redis,
+    ),
     "unnamed": Row("Both nodes lose power at once; the last primary starts first", nobody_is_named, 2, "returns"),
     "patch": Row("Both nodes are rebooted in turn", patch_day, 2, "returns"),
     "replication": Row("Only replication fails, and the primary is to be rebooted", broken_replication, 2, "returns"),

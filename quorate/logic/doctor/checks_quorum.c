@@ -267,7 +267,7 @@ static void say_how_to_keep_out(struct words current, struct finding *f)
                "`systemctl disable " CLUSTER_UNITS "; sync` here, and then `systemctl stop " CLUSTER_UNITS
                "`.",
                current.text);
-    stale_add_idle_exception(current, f->remedy.text, sizeof(f->remedy.text));
+    stale_add_replica_exception(current, f->remedy.text, sizeof(f->remedy.text));
     remedy_add(f,
                "Otherwise start %s, and wait until the services have fully started there. If they do not, "
                "repair what "

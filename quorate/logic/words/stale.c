@@ -94,12 +94,13 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
  * Such a node has quorum, but receives no data. The text must not suggest confirm-off: after an unattended
  * failover, people remember the crashed node as the primary. The guide has them read the logs instead.
  */
-void stale_add_idle_exception(struct words current, char *text, size_t size)
+void stale_add_replica_exception(struct words current, char *text, size_t size)
 {
     struct words exception = {0};
 
     SAY(exception.text,
-        "If %s%s was in standby or had Pacemaker stopped, first read the guide \"Replicated data\".",
+        "If %s%s may have had no working replica when another node was last the primary, as in standby or "
+        "after a failure, first read the guide \"Replicated data\".",
         current.count == 1 ? "" : "one of ", current.text);
     words_continue(text, size, exception.text);
 }
@@ -124,7 +125,7 @@ void stale_add_start_order(struct words current, bool may_have_promotable, char 
         current.text, current.count == 1 ? current.text : "them");
     if (may_have_promotable) {
         SAY(order.text, " With Galera or DRBD's fence handler, start all nodes instead.");
-        stale_add_idle_exception(current, order.text, sizeof(order.text));
+        stale_add_replica_exception(current, order.text, sizeof(order.text));
     }
     words_continue(text, size, order.text);
 }

@@ -34,8 +34,8 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size);
  */
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size);
 
-/* Appends that the order of starting may be wrong if Pacemaker ran nothing on the `current` nodes. */
-void stale_add_idle_exception(struct words current, char *text, size_t size);
+/* Appends that the order of starting may be wrong if the `current` nodes had no working replica. */
+void stale_add_replica_exception(struct words current, char *text, size_t size);
 
 /*
  * Appends in which order to start a cluster that has stopped, if there are `current` nodes. With

@@ -34,6 +34,11 @@ def promotions_script() -> str:
     return 'sudo() { "$@"; }\n' + blocks(REPLICATED_DATA)["sh", "promotions"]
 
 
+def duplicate_script() -> str:
+    """The guide's command that runs redis-cli on a duplicate of a node's data."""
+    return 'sudo() { "$@"; }\n' + blocks(REPLICATED_DATA)["sh", "duplicate"]
+
+
 def reboot_script(service: str) -> str:
     """The guide's command for a reboot, with its check for this service. It prints REBOOTS instead of rebooting.
 

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from . import pacemaker
+from . import guides, pacemaker
 from .cluster import Cluster, Node
 from .database import Database
 from .wait import check
@@ -58,3 +58,34 @@ class Redis(Database):
 
     def require_replica(self, i: int, is_required: bool) -> None:
         assert self._ask(i, f"CONFIG SET min-replicas-to-write {int(is_required)}") == ["OK"]
+
+    def fail_replica(self, i: int) -> None:
+        """Redis exits on this node, and Pacemaker gives up on it until the node has rebooted."""
+        node = self.nodes[i]
+        pacemaker.tool(node, "crm_resource", "-r", "db", "--meta", "-p", "migration-threshold", "-v", "1")
+        self._ask(i, "SHUTDOWN SAVE")
+        status = ["/usr/sbin/crm_mon", "-1r"]
+        is_noticed = self.wait(2 * pacemaker.WAIT_S, lambda: f"Stopped: [ n{i} ]" in node.host.run(status).out)
+        check(is_noticed, f"crm_mon shows the replica on n{i} as stopped")
+
+    def switch_by_hand(self, primary: int) -> None:
+        """Make this node the primary in maintenance mode, so that Pacemaker logs no promotion."""
+        node = self.nodes[primary]
+        pacemaker.tool(node, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
+        pacemaker.tool(node, "crm_resource", "--wait")
+        assert self._ask(3 - primary, "FAILOVER") == ["OK"]
+        check(self.wait(pacemaker.WAIT_S, lambda: self._rows(primary, as_primary=True)), f"n{primary} is the primary")
+        pacemaker.tool(node, "crm_attribute", "-l", "reboot", "-n", "master-db", "-v", "1000")
+        pacemaker.tool(node, "crm_resource", "--refresh")
+        pacemaker.tool(node, "crm_resource", "--wait")
+        pacemaker.tool(node, "crm_attribute", "-n", "maintenance-mode", "--delete")
+
+    def rows_of_duplicate(self, i: int) -> set[int]:
+        """Read the rows of a stopped node with the guide's command, which must leave the original alone."""
+        host = self.nodes[i].host
+        original = host.path("lib", "redis", "dump.rdb")
+        before = original.read_bytes()
+        script = guides.duplicate_script().replace("/etc/redis/", "/var/lib/redis/")
+        result = host.run(["/usr/bin/sh", "-c", script], stdin="LRANGE written 0 -1\nSAVE\n", ok=True)
+        assert original.read_bytes() == before, f"the data of n{i} has changed"
+        return {int(line) for line in result.out.splitlines() if line.isdigit()}
