@@ -43,8 +43,8 @@ def test_front_page_offers_the_source_and_installs_from_the_repository(site):
     assert 'href="quorate-1.2.3.tar.xz"' in text and 'href="#quick-start">packages' in text
     add_repository, on_arbiter, on_node = front_page_commands(site, "http://host")
     assert add_repository.strip() == "URL=http://host\n" + blocks("docs/howto/install.md")["sh", "repository"].strip()
-    assert on_arbiter.startswith("sudo apt install quorate-arbiter\n")
-    assert on_node.startswith("sudo apt install quorate-device\n")
+    assert on_arbiter.startswith("sudo apt install quorate-arbiter &&\n")
+    assert on_node.startswith("sudo apt install quorate-device &&\n")
 
 
 def test_manuals_keep_all_their_sections(site):
