@@ -63,7 +63,8 @@ def debian_trees():
         common + ["corosync", "pacemaker", "pacemaker-cli-utils", "psmisc"],
         ["corosync", "corosync-qdevice"],
     )
-    return {"arbiter.example": base("arbiter", common, ["corosync-qnetd"]), **dict.fromkeys(NODES, node)}
+    arbiter = base("arbiter", common, ["corosync-qnetd", "corosync-qdevice"])
+    return {"arbiter.example": arbiter, **dict.fromkeys(NODES, node)}
 
 
 def check(good, name, detail=""):
@@ -346,9 +347,3 @@ def isolate(nodes, on):
     """The nodes can still reach the arbiter."""
     for node in nodes:
         call("bridge", "link", "set", "dev", node.port, "isolated", "on" if on else "off")
-
-
-def in_turn(commands, is_last, consent="--yes", code="none"):
-    """A page's commands that end with `sudo quorate`, for a script. All nodes but the last must wait for the others."""
-    answered = commands.strip().replace("sudo quorate", f"echo {code} | sudo quorate {consent}")
-    return answered if is_last else f"{answered} && exit 1 || test $? = 4"

@@ -11,11 +11,11 @@ from vm.machines import (
     check,
     copy_packages,
     debians_left,
-    in_turn,
     isolate,
     reboot,
     wait_three_votes,
 )
+from vm.terminal import paste_in_turn
 from vm.trees import PACKAGES, base, ours_depend
 
 
@@ -74,9 +74,8 @@ def wait_votes(nodes, votes):
         node.wait_says("corosync-quorumtool -s", f"Expected votes: +{votes}$", f"Total votes: +{votes}$")
 
 
-def join(nodes, command, codes, votes, consent="--yes"):
-    for node, code in zip(nodes, codes, strict=True):
-        text = node.must(in_turn(command, node is nodes[-1], consent, code))
+def join(nodes, command, codes, votes):
+    text = paste_in_turn(nodes, command, codes)
     check(f"The cluster has {votes} of {votes} votes.\n" in text, "the last node counts the votes", text)
     wait_votes(nodes, votes)
 

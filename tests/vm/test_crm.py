@@ -2,8 +2,9 @@
 """Debian's crm (crmsh) adds, shows and removes the device of a cluster with our installed packages, and creates a
 cluster."""
 from lab.guides import blocks
-from vm.machines import CONFIG, HOSTS, allow_ssh, check, in_turn
+from vm.machines import CONFIG, HOSTS, allow_ssh, check
 from vm.managers import check_device, check_no_device, install, invite, join, service_history
+from vm.terminal import paste_in_turn
 
 GUIDE = "docs/howto/crmsh.md"
 # crm distributes corosync.conf with csync2. `crm cluster join` would set that up, but on Debian 12 it uses the wrong
@@ -36,8 +37,7 @@ def test_crm_after_quick_start__guide_removes_the_device(make_machines):
         if is_half_removed:
             nodes[0].must("! crm cluster remove -y --qdevice")
             nodes[0].wait_says("corosync-quorumtool -s", "Expected votes: +3$", "Total votes: +2$")
-        for node in nodes:
-            node.must(in_turn(blocks(GUIDE)["sh", "leave"], node is nodes[-1], "--force"))
+        paste_in_turn(nodes, blocks(GUIDE)["sh", "leave"])
         check_no_device(arbiter, nodes)
     check(service_history(nodes) == before, "the resource ran throughout", (before, service_history(nodes)))
 

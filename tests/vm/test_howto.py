@@ -6,6 +6,7 @@ import shutil
 from lab.guides import blocks
 from vm.machines import ADDRESSES, check, reboot
 from vm.managers import invite, join, service_history, tree, wait_votes
+from vm.terminal import CONFIRM, paste
 from vm.trees import PACKAGES
 
 JOIN = "sudo quorate join arbiter.example"
@@ -39,8 +40,8 @@ def grow_to_three(nodes):
     page = blocks("docs/howto/nodes.md")
     first, _, third = nodes
     first.says("! pcs cluster node add n3", "Error: .*arbiter.example")
-    join(nodes[:2], page["sh", "leave"], ["none"] * 2, 2, "--force")
-    first.must(page["sh", "pcs-add"])
+    join(nodes[:2], page["sh", "leave"], None, 2)
+    paste(first, page["sh", "pcs-add"])
     wait_votes(nodes, 3)
     first.says("quorate || true", "counts 3 of 3 votes, and needs 2")
     third.must("pcs cluster stop")
@@ -52,12 +53,12 @@ def shrink_from_lms(arbiter, nodes):
     """The three nodes first get an arbiter again, for which only the new one needs a code."""
     page = blocks("docs/howto/nodes.md")
     first = nodes[0]
-    join(nodes, JOIN, ["none", "none", *invite(arbiter, "quorate invite mycluster n3")], 5, "--force")
+    join(nodes, JOIN, [None, None, *invite(arbiter, "quorate invite mycluster n3")], 5)
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+LMS", "Node ID 3:")
-    first.must(page["sh", "pcs-remove"])
+    paste(first, page["sh", "pcs-remove"])
     first.says(JOIN, "needs no change")
-    join(nodes[:2], page["sh", "algorithm"], ["none"] * 2, 3)
-    arbiter.must(page["sh", "revoke"].replace("sudo quorate", "sudo quorate --yes"))
+    join(nodes[:2], page["sh", "algorithm"], None, 3)
+    paste(arbiter, page["sh", "revoke"], {CONFIRM: "y"})
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+Fifty-Fifty", "Node ID 1:", "Node ID 2:")
 
 
@@ -70,13 +71,13 @@ def lose_arbiter(arbiter, nodes):
 
 def restore_and_replace(arbiter, nodes):
     page = blocks("docs/howto/replace-arbiter.md")
-    arbiter.must(page["sh", "backup"])
+    paste(arbiter, page["sh", "backup"])
     lose_arbiter(arbiter, nodes)
     arbiter.must("systemctl disable corosync-qnetd")
-    arbiter.must(page["sh", "restore"].strip() + " --yes")
+    paste(arbiter, page["sh", "restore"], {CONFIRM: "y"})
     arbiter.must("systemctl is-enabled corosync-qnetd")
     wait_votes(nodes, 3)
-    join(nodes, page["sh", "replace"].replace(arbiter.name, ADDRESSES[arbiter.name]), ["none"] * 2, 3)
+    join(nodes, page["sh", "replace"].replace(arbiter.name, ADDRESSES[arbiter.name]), None, 3)
     lose_arbiter(arbiter, nodes)
     join(nodes, page["sh", "replace"], invite(arbiter, page["sh", "invite"]), 3)
 

@@ -4,6 +4,7 @@ import shutil
 
 from lab.guides import blocks
 from vm.machines import NODES, check, debian_trees, reboot, wait_three_votes
+from vm.terminal import APT, paste
 from vm.test_packages import first_cluster, quorum_throughout
 from vm.test_readme import follow
 from vm.trees import PACKAGES, say
@@ -24,18 +25,18 @@ def edit_and_reload(nodes, expression):
 
 
 def migrate_arbiter(arbiter, guide):
-    follow(arbiter, "sudo apt install ./arbiter/*.deb")
-    arbiter.must(guide["sh", "purge"].replace("apt purge", "apt purge -y"))
-    check(arbiter.run(RESTART_ARBITER)[0] != 0, "ip fails in the sandbox")
+    output = paste(arbiter, guide["sh", "migrate-arbiter"], {APT: "y"}, status=1)
+    check("Job for corosync-qnetd.service failed" in output, "ip fails in the sandbox", output)
+    follow(arbiter, guide["sh", "purge"])
     arbiter.must(f"sed -i s/Pre=/Pre=+/ {DROP_IN}; {RESTART_ARBITER}")
 
 
 def migrate_node(node, guide):
-    output = follow(node, "sudo apt install ./node/*.deb")
-    has_started = node.run("corosync-qdevice-tool -s --format=json | grep -q weight")[0] == 0
-    check(has_started, "the installation starts our device", output)
-    node.must(guide["sh", "purge"].replace("apt purge", "apt purge -y"))
-    node.must("systemctl start corosync-qdevice")
+    output = paste(node, guide["sh", "migrate-node"], {APT: "y"}, status=None)  # the doctor may warn
+    check("Cluster mycluster" in output, "the block reaches the doctor", output)
+    check("is not running. Start it" not in output, "the installation starts the device", output)
+    node.says("corosync-qdevice-tool -s --format=json", "weight")
+    paste(node, guide["sh", "purge"], {APT: "y"}, after_su=True)
 
 
 def test_migration_guide__leads_to_our_arbiter_and_back(make_machines):

@@ -24,6 +24,7 @@ from vm.machines import (
     wait_three_votes,
 )
 from vm.pvecm import ARBITER_DB
+from vm.terminal import APT, paste
 from vm.trees import PACKAGES, call, say
 
 DEBIANS = {"arbiter.example": ["corosync-qnetd"], "n1": ["corosync", "corosync-qdevice"]}
@@ -87,7 +88,7 @@ def install_ours(machine):
         machine.must("systemctl stop " + " ".join(services(machine)))
     machine.says("apt-get install -y ./packages/*.deb", "is not running. Start it", "purging Debian's package")
     check_stopped(machine, "after the installation")
-    machine.must(blocks("docs/howto/migrate.md")["sh", "purge"].replace("apt purge", "apt purge -y"))
+    paste(machine, blocks("docs/howto/migrate.md")["sh", "purge"], {APT: "y"})
 
 
 def install_debians(machine):

@@ -8,7 +8,8 @@ import re
 import shutil
 
 from lab.guides import blocks
-from vm.machines import HOSTS, NODES, check, debian_trees, holds, in_turn, quorate, reboot, wait_three_votes
+from vm.machines import HOSTS, NODES, check, debian_trees, holds, quorate, reboot, wait_three_votes
+from vm.terminal import APT, paste, paste_in_turn
 from vm.trees import PACKAGES, call, say
 
 # Like Proxmox's pmxcfs, this copies the shared file to the node and has corosync reload it.
@@ -33,10 +34,8 @@ def read_pages():
 
 
 def follow(machine, commands):
-    """Run a page's commands unchanged, and say yes when apt asks. The administrator has a strict umask."""
-    return machine.must(
-        "umask 077\n" + commands.replace("apt install", "apt install -y -o Dpkg::Options::=--force-confdef")
-    )
+    """Paste a page's block, and say yes if apt asks."""
+    return paste(machine, commands, {APT: "y"})
 
 
 def wait_shows(node, command, sample):
@@ -72,17 +71,15 @@ def start_service(nodes):
     )
 
 
-def join(readme, nodes, codes):
-    for node, code in zip(nodes, codes):
-        text = follow(node, in_turn(readme["sh", "join"], node is nodes[-1], code=code))
+def join(readme, nodes, codes=None, after_su=False):
+    text = paste_in_turn(nodes, readme["sh", "join"], codes, after_su)
     check("The cluster has 3 of 3 votes.\n" in text, "the last node counts the votes", text)
     wait_three_votes(nodes, "after joining")
 
 
 def leave(readme, nodes):
-    for node in nodes:
-        text = follow(node, in_turn(readme["sh", "leave"], node is nodes[-1], "--force"))
-    check(text.endswith("The cluster has 2 of 2 votes.\n"), "after leaving there are two votes", text)
+    text = paste_in_turn(nodes, readme["sh", "leave"])
+    check("The cluster has 2 of 2 votes.\n" in text, "after leaving there are two votes", text)
 
 
 def share_directory(nodes):
@@ -103,7 +100,7 @@ def with_shared_file(readme, nodes):
     for node in nodes:
         node.must(f"cp /etc/pve/corosync.conf /etc/corosync; systemd-run --unit=pmxcfs sh -c '{PMXCFS}'")
     nodes[0].must("corosync-cfgtool -R")
-    join(readme, nodes, ["none", "none"])
+    join(readme, nodes)
     nodes[1].says("cat /etc/pve/corosync.conf", "config_version: 2$", "host: arbiter.example$")
     leave(readme, nodes)
     for node in nodes:
@@ -124,10 +121,10 @@ def install(readme, machines):
     before = service_history(nodes)
     codes = re.findall(CODE, follow(arbiter, readme["sh", "arbiter"]))
     check(len(codes) == len(nodes), "a code for each node", codes)
-    join(readme, nodes, codes)
+    join(readme, nodes, codes, after_su=True)
     leave(readme, nodes)
     with_shared_file(readme, nodes)
-    join(readme, nodes, ["none", "none"])
+    join(readme, nodes)
     arbiter.must("quorate backup /tmp/arbiter.backup && quorate restore /tmp/arbiter.backup --replace --yes")
     wait_three_votes(nodes, "with a restored arbiter")
     check(

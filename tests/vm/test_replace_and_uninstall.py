@@ -3,9 +3,11 @@
 import re
 import shutil
 
+from lab.admin import FAILED
 from lab.guides import blocks
 from vm import pvecm
-from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, in_turn, reboot, wait_three_votes
+from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, reboot, wait_three_votes
+from vm.terminal import APT, CONFIRM, paste, paste_in_turn
 from vm.test_readme import CODE, follow, join, leave, read_pages, service_history, start_service
 from vm.trees import PACKAGES
 
@@ -28,12 +30,14 @@ def replace_node(arbiter, nodes, tree):
     allow_ssh([arbiter, *nodes])
     arbiter.wait_says("corosync-qnetd-tool -s", r"Connected clients:\s+1$")
     survivor.says(page["sh", "host"], "= arbiter.example$")
-    invitation = arbiter.must(page["sh", "invite"].replace("revoke", "revoke --yes"))
-    *prepare, command = page["sh", "join"].splitlines()
-    check(command in invitation, "invite prints the guide's command", invitation)
-    follow(new, page["sh", "install"] + "\n".join(prepare))
-    new.says(f"! quorate join --yes {HOSTS[arbiter.name]}", "run: quorate join arbiter.example$")
-    new.says(in_turn(command, True, code=re.search(CODE, invitation)[0]), "The cluster has 3 of 3 votes.")
+    paste(arbiter, page["sh", "revoke"], {CONFIRM: "y"})
+    invitation = paste(arbiter, page["sh", "invite"])
+    check(page["sh", "join"].splitlines()[-1] in invitation, "invite prints the guide's command", invitation)
+    follow(new, page["sh", "install"])
+    text = paste(new, page["sh", "join"].replace(arbiter.name, HOSTS[arbiter.name]), status=FAILED)
+    check("run: quorate join arbiter.example\n" in text, "an address is refused", text)
+    text = paste_in_turn([new], page["sh", "join"], re.findall(CODE, invitation))
+    check("The cluster has 3 of 3 votes." in text, "the new node counts the votes", text)
     new.wait_says("quorate", "has never run on this one")
     new.must(page["sh", "start"])
     new.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]", "service.*Started n1")
@@ -47,8 +51,12 @@ def uninstall(arbiter, nodes):
         machine.must("quorate silence pauses; systemctl enable --now quorate quorate-notify")
     leave(page, nodes)
     for machine in (*nodes, arbiter):
-        commands = page["sh", "arbiter" if machine is arbiter else "node"] + page["sh", "rest"]
-        machine.must(commands.replace("apt purge", "apt purge -y"))
+        purge = page["sh", "arbiter" if machine is arbiter else "node"]
+        for is_bracketed in (False, True):
+            paste(machine, purge, {APT: "n"}, status=1, is_bracketed=is_bracketed)
+            machine.says("find /etc/corosync", "/key4.db$")
+        paste(machine, purge, {APT: "y"}, after_su=machine is arbiter)
+        paste(machine, page["sh", "rest"])
         left = [path for path in machine.must(LEFTOVERS).split() if not path.startswith("/run/systemd/")]
         check(not left, f"no file is left on {machine.name}", left)
         machine.must("! pgrep -a 'quorate|corosync-q'")

@@ -66,7 +66,7 @@ def quick_start(machines):
         for key, text in read_pages().items()
     }
     for machine in machines.values():
-        machine.must(f"URL={URL}\n" + blocks("docs/howto/install.md")["sh", "repository"])
+        follow(machine, f"URL={URL}\n" + blocks("docs/howto/install.md")["sh", "repository"])
     join(readme, nodes, re.findall(r"code (\S+)$", follow(arbiter, readme["sh", "arbiter"]), re.M))
 
 
@@ -76,7 +76,7 @@ def test_release__quick_start_works_with_the_published_files(machines, tmp_path)
     shutil.copytree(RELEASED, tmp_path / "apt")
     add_repository, on_arbiter, on_node = front_page_commands(RELEASED, URL)
     for machine in machines.values():
-        machine.must(add_repository)
+        follow(machine, add_repository)
     codes = re.findall(r"code (\S+)$", follow(machines["arbiter.example"], on_arbiter), re.M)
     join({("sh", "join"): on_node}, [machines[name] for name in NODES], codes)
 
@@ -192,7 +192,8 @@ def test_ansible__playbooks_work_with_our_packages(machines, tmp_path):
     for machine, package in ((node, "corosync-qdevice"), (machines["arbiter.example"], "corosync-qnetd")):
         machine.must("mv sources.list /etc/apt; cp -a lists /var/lib/apt; mv /etc/apt/preferences.d/quorate pin")
         machine.says(f"apt-get install --simulate {package}", "^Remv quorate-")
-        machine.must(blocks("docs/howto/migrate.md")["sh", "pin"] + "cmp pin /etc/apt/preferences.d/quorate")
+        follow(machine, blocks("docs/howto/migrate.md")["sh", "pin"])
+        machine.must("cmp pin /etc/apt/preferences.d/quorate")
         machine.says(f"apt-get install -y {package}", "0 newly installed, 0 to remove")
     done = play("- {hosts: n1, gather_facts: false, tasks: [apt: {name: corosync-qdevice}]}")
     check(debians_left(node) == ["corosync"], "an old playbook removes nothing", done.stdout)
