@@ -279,13 +279,20 @@ static void test_mutation(const char *mutation, uint64_t within, bool only_safet
     test_mutation_from(mutation, CORES_MODELLED, 1, within, only_safety);
 }
 
-/* Tests a mutation of the agent's connection logic, which must break this very rule. */
+/* Tests a mutation of the agent's connection logic, which must break this very rule in some seed. */
 static void test_socket_mutation(const char *mutation, const char *rule)
 {
     struct campaign campaign = {.first = 1, .last = 400, .cores = CORES_MODELLED};
     char name[80];
 
     run_mutation(mutation, &campaign);
+    /* A leaked attempt can break ADDRESS first, if a lookup removes its address. */
+    while (campaign.failures > 0 && campaign.first_failure < campaign.last &&
+           strstr(campaign.failure, rule) == NULL) {
+        campaign = (struct campaign){
+            .first = campaign.first_failure + 1, .last = campaign.last, .cores = CORES_MODELLED};
+        run_mutation(mutation, &campaign);
+    }
     (void)snprintf(name, sizeof name, "that rule is %s", rule);
     result(strstr(campaign.failure, rule) != NULL, name, campaign.failure);
 }

@@ -212,6 +212,16 @@ TEST(slow_second_host_does_not_take_a_node_whose_arbiter_restarts)
     }
 }
 
+TEST(node_without_the_vote_leaves_its_attempt_at_a_slow_second_host_open)
+{
+    start_session("0", "1");
+    agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
+    put(0, PORT_CLOSED, 0);
+    put(1, LIVE, 1000);
+    disconnect(d.connection.conn, OBSTACLE_UNKNOWN);
+    expect_session_within(4400, 1);
+}
+
 TEST(nearer_mute_address_does_not_overtake_one_that_has_worked)
 {
     start("01", NULL);
