@@ -28,6 +28,8 @@ NODE_PEM = "/etc/corosync/qdevice/net/pem"
 ARBITER_PEM = "/etc/corosync/qnetd/pem"
 AS_PCS = {"LC_ALL": "C"}
 """The environment in which pcs runs everything."""
+_TOOL_TIMEOUT_S = 300
+"""Upstream's tool calls pk12util, which needs seconds of CPU time, and so over a minute beside other scenarios."""
 
 
 class Hands:
@@ -119,7 +121,7 @@ class Hands:
 
 def run(host: Host, *argv: object, status: int | None = 0) -> Result:
     """Run a program as pcs does; the exit status must be this one (None: any)."""
-    result = host.run(argv, env=AS_PCS)
+    result = host.run(argv, _TOOL_TIMEOUT_S, env=AS_PCS)
     if status is not None and result.status != status:
         raise Failure(f"{' '.join(map(str, argv))} on {host.name}: status {result.status}, not {status}: {result}")
     return result
