@@ -67,6 +67,11 @@ class Process:
         if self.running:
             self.popen.send_signal(number)
 
+    def raise_priority(self) -> None:
+        """Prefer the program and its children to other scenarios, where the kernel schedules by session."""
+        with contextlib.suppress(FileNotFoundError, PermissionError):
+            pathlib.Path(f"/proc/{self.pid}/autogroup").write_text("-15")
+
     def wait_asleep(self) -> None:
         """Wait until it is idle. The upstream daemons do work in their signal handlers: if a signal interrupts a call
         that holds a lock, they deadlock."""

@@ -437,6 +437,8 @@ def test_certs_join_flood__voting_continues_and_a_good_node_enrols(lab):
     code = enrolment.invite("guests")[0]
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
+    # Enrolment gets only the CPU time that the arbiter leaves, and beside a dozen scenarios the flood would leave none.
+    enrolment.arbiter.process.raise_priority()
     start = now_ns()
     with Flood(lab, enrolment.arbiter.address) as flood:
         wait_for("the flood", lambda: flood.count > 600, 20)
