@@ -66,8 +66,10 @@ def test_doctor_lossy_network__reports_the_lost_packets(lab):
     line = lab.bad_line("lan", "n2", delay_ms=0.1)
     line.lose(10)
     groups = Groups(cluster)
-    groups.add(1, "talk", 500, 1000)
-    groups.add(2, "talk", 500, 1000)
+    # The clients are paced, because corosync packs a backlog into messages of up to 64 KiB. Such a message nearly
+    # always loses one of its 45 fragments, and the ring then delivers nothing more.
+    groups.add(1, "talk", 500, 5000, pace=1)
+    groups.add(2, "talk", 500, 5000, pace=1)
     groups.talk(1500)
     found = wait_first(cluster.nodes[1], "packets_lost", "retransmissions")
     line.lose(0)
