@@ -133,7 +133,8 @@ def test_alerts__arrive_when_a_node_and_the_arbiter_lose_power(machines):
 
     one.must("crm_resource -r db --set-parameter state --parameter-value /nowhere/state")
     arrives("[n1] db runs nowhere", "urgent")
-    one.must("crm_resource -r db --delete-parameter state; crm_resource --cleanup")
+    # The change makes Pacemaker start db. A cleanup during that start can make it fail, which bans db from n1.
+    one.must("crm_resource -r db --delete-parameter state; crm_resource --wait; crm_resource --cleanup")
     inbox.wait("[n1] db runs again")
     two.power_off()
     arrives("[n1] n2 has crashed", "high")
