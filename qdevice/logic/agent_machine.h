@@ -185,7 +185,8 @@ struct agent {
     bool lists_sent;
     uint64_t connected_ms;
     uint64_t answered_ms;
-    uint64_t session; /* counts READY sessions */
+    uint32_t slow_answers; /* how many answers in a row have been slow, up to link.c's SLOW_ANSWERS */
+    uint64_t session;      /* counts READY sessions */
 
     /* Sequence numbers and echoes. */
     uint32_t seq;
@@ -385,6 +386,8 @@ bool link_is_in_handshake(const struct agent *a);
 void link_on_secured(struct agent *a);
 /* Notes that the handshake is complete, which ends all other attempts. */
 void link_on_ready(struct agent *a);
+/* Notes how long the arbiter has taken to answer INIT or an echo. */
+void link_on_round_trip(struct agent *a, uint64_t round_trip_ms);
 void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *text);
 /* Notes that the arbiter has answered an echo, which ends any attempts beside the session. */
 void link_on_answer(struct agent *a);

@@ -195,6 +195,7 @@ static void heard(struct agent *a, uint64_t sent_ms)
 
     if (until > a->heard_until_ms)
         a->heard_until_ms = until;
+    link_on_round_trip(a, a->now_ms - sent_ms);
     extended_on_answer(a);
 }
 

@@ -14,6 +14,8 @@
  * fifth is a margin for a lost packet.
  */
 #define RENEWAL_ROUND_TRIPS 5
+/* The line counts as slow after this many slow answers in a row. One lost packet causes fewer. */
+#define SLOW_ANSWERS 4
 
 bool link_is_in_handshake(const struct agent *a)
 {
@@ -224,8 +226,18 @@ static void on_handshake_timeout(struct agent *a)
 void link_on_ready(struct agent *a)
 {
     a->link = AGENT_READY;
+    a->slow_answers = SLOW_ANSWERS; /* until an answer shows otherwise */
     rounds_on_ready(a);
     problem_clear(a);
+}
+
+/* An answer is slow if a new connection, at that pace, could not renew the vote in half of the lease. */
+void link_on_round_trip(struct agent *a, uint64_t round_trip_ms)
+{
+    if (RENEWAL_ROUND_TRIPS * round_trip_ms <= a->lease_ms / 2)
+        a->slow_answers = 0;
+    else if (a->slow_answers < SLOW_ANSWERS)
+        a->slow_answers++;
 }
 
 void link_on_answer(struct agent *a)
@@ -239,12 +251,15 @@ void link_on_answer(struct agent *a)
 }
 
 /*
- * Returns whether the arbiter is in an etcd group, and other hosts are configured. They are assumed to be in
- * the same group, which vote_is_foreign() checks later.
+ * Returns whether another host could take over from a silent arbiter within the lease. If the arbiter is in
+ * an etcd group, the other hosts are assumed to be in that group too, which vote_is_foreign() checks later.
+ *
+ * All hosts are probably behind the same line. If that line is slow, only the present session can still renew
+ * the lease, so it is kept. The price is that a slow arbiter which has died is left only when the lease ends.
  */
-static bool has_other_hosts_in_group(const struct agent *a)
+static bool other_host_can_take_over(const struct agent *a)
 {
-    return a->group != 0 && a->config.host_count > 1;
+    return a->group != 0 && a->config.host_count > 1 && a->slow_answers < SLOW_ANSWERS;
 }
 
 /*
@@ -259,14 +274,14 @@ static uint64_t detour_ms(const struct agent *a)
 {
     if (a->link != AGENT_READY || !a->ours || a->echo_count < 2 || rounds_are_running(a))
         return AGENT_NEVER;
-    if (!has_other_hosts_in_group(a) && a->rounds.hosts[a->host].count < 2)
+    if (!other_host_can_take_over(a) && a->rounds.hosts[a->host].count < 2)
         return AGENT_NEVER;
     return a->heard_until_ms - a->lease_ms / 2;
 }
 
 static void take_detour(struct agent *a)
 {
-    if (!has_other_hosts_in_group(a)) {
+    if (!other_host_can_take_over(a)) {
         rounds_start_at_next_address(a);
         return;
     }

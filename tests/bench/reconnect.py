@@ -40,11 +40,13 @@ def start(cluster):
     return cluster
 
 
-def measure(cluster, phase, accident):
+def measure(cluster, phase, accident, prelude=None):
     """Returns the seconds from the accident until n1 has a new session, and for how long nobody has had quorum."""
     node = cluster.nodes[1]
     split(cluster, 1, 2)
     pause_ms(1000 + 500 * phase)  # spreads the runs over the echo interval
+    if prelude:
+        prelude()
     before, start_ns = reconnections(node), now_ns()
     accident()
     wait_for("a new session", lambda: reconnections(node) > before, 60)
@@ -115,6 +117,21 @@ def etcd_group(lab, phase, is_listed, freezes):
     return measure(cluster, phase, serving.freeze if freezes else lambda: group.power_off(serving))
 
 
+def after_slow_echo(lab, phase):
+    group = Group(lab, arbiters=3, members=1).start()
+    cluster = group.cluster(host=group.host_list)
+    serving = group.serving()
+    line = lab.bad_line("arb", cluster.nodes[1].host.name, 1)
+
+    def delay_an_echo():
+        line.delay(500)
+        pause_ms(1000)
+        line.delay(1)
+        pause_ms(500)
+
+    return measure(cluster, phase, lambda: group.power_off(serving), delay_an_echo)
+
+
 CASES = {
     "the arbiter restarts after 1 to 2 s": (restart, ()),
     "the same, behind a dead address": (restart, (SILENT_6, LIVE_4)),
@@ -127,6 +144,7 @@ CASES = {
     "the line is dark for 7 s": (dark_line, ()),
     "the same, by name, and DNS is dark too": (dark_line, (LIVE_4,)),
     "a listed etcd group: a member dies": (etcd_group, True, False),
+    "the same, just after an echo that took 1 s": (after_slow_echo,),
     "a listed etcd group: a member freezes": (etcd_group, True, True),
     "a group behind one name: a member dies": (etcd_group, False, False),
     "a group behind one name: a member freezes": (etcd_group, False, True),

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "tests/sim/cluster/device.h"
 
@@ -126,23 +125,6 @@ static uint32_t next_number(const char **text)
     return (uint32_t)strtoul(*text, NULL, 10);
 }
 
-/*
- * Returns the extra delay, each way, to a distant arbiter.
- *
- * After half of the lease without an answer, an agent leaves for another arbiter of the group, which turns it
- * away. So no session lasts unless two round trips fit into that time (README.md, "What is assumed"). A
- * lease is longer than the heartbeat interval, and this limit leaves room for jitter and for the store.
- */
-static uint32_t distance_ms(const struct node *node)
-{
-    const struct world *world = node->world;
-
-    if (world->several) {
-        return MIN(world->site.distance_ms, device_heartbeat_ms(node) / 32);
-    }
-    return world->site.distance_ms;
-}
-
 struct route site_route(const struct node *node, const char *address)
 {
     struct world *world = node->world;
@@ -151,7 +133,7 @@ struct route site_route(const struct node *node, const char *address)
 
     route.arbiter = next_number(&address);
     if ((network + route.arbiter) % 2 == 1) {
-        route.distance_ms = distance_ms(node);
+        route.distance_ms = world->site.distance_ms;
     }
     if (draw_fault(world)) {
         route.syn_delay_ms = prng_below(&world->site.prng, 2500);

@@ -147,6 +147,56 @@ TEST(vote_is_kept_on_failover_within_an_arbiter_group)
     agent_driver_fini(&d);
 }
 
+/* Answers `count` echoes, each after this round trip. Those that are sent meanwhile get no answer. */
+static void answer_echoes(int count, uint32_t round_trip_ms)
+{
+    for (int i = 0; i < count; i++) {
+        uint32_t seq = d.echo_seq + 1;
+
+        while (d.echo_seq < seq)
+            agent_driver_pass(&d, 1);
+        agent_driver_pass(&d, round_trip_ms);
+        agent_driver_echo_reply(&d, seq);
+    }
+}
+
+static void expect_close_after(uint32_t ms)
+{
+    assert_null(strstr(agent_driver_pass(&d, ms - 1), "CLOSE"));
+    assert_non_null(strstr(agent_driver_pass(&d, 1), "CLOSE"));
+    agent_driver_fini(&d);
+}
+
+TEST(group_member_is_left_early_unless_its_last_four_answers_were_slow)
+{
+    decided_by_group(7, "1", WIRE_VOTE_ACK);
+    answer_echoes(4, 251);
+    expect_close_after(2500 - 251);
+    decided_by_group(7, "1", WIRE_VOTE_ACK);
+    answer_echoes(4, 250);
+    expect_close_after(1250 - 250);
+    decided_by_group(7, "1", WIRE_VOTE_ACK);
+    answer_echoes(3, 400);
+    expect_close_after(1250 - 400);
+    decided_by_group(7, "1", WIRE_VOTE_ACK);
+    answer_echoes(20, 400);
+    answer_echoes(1, 0);
+    expect_close_after(1250);
+}
+
+TEST(session_that_begins_slowly_is_kept_while_other_addresses_are_tried)
+{
+    decided_by_group(7, "1", WIRE_VOTE_ACK);
+    agent_driver_pass(&d, 1250);
+    agent_driver_resolved(&d, 2);
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
+    agent_driver_pass(&d, 700);
+    agent_driver_init_reply(&d, WIRE_ERROR_NONE);
+    assert_non_null(strstr(agent_driver_pass(&d, 1250 - 700), "CONNECT 1"));
+    expect_close_after(1250);
+}
+
 static const char *next_attempt(void)
 {
     while (strstr(d.output, "RESOLVE") == NULL)

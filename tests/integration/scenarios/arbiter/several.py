@@ -12,7 +12,7 @@ import pytest
 
 from lab import doctor, qnet
 from lab.group import Group
-from lab.our_device import check_no_overlap, split
+from lab.our_device import check_no_overlap, reconnections, split, status
 from lab.wait import now_ns, pause_ms, wait_for
 from lab.watch import overlaps
 
@@ -63,6 +63,24 @@ def test_several_failover__next_arbiter_takes_over_and_the_node_keeps_quorum(lab
     _wait_serves(second, votes)
     cluster.check_quorate_since([1], start)
     cluster.check_not_quorate_since([2], lost)
+    check_no_overlap(lab)
+
+
+@pytest.mark.parametrize("nodes", [2, 4])
+def test_several_slow_line__node_stays_with_its_arbiter(lab, nodes):
+    """A queue fills up until answers take more than half of the lease. No other arbiter could do better."""
+    group = Group(lab, arbiters=3, members=1).start()
+    cluster = group.cluster(host=group.host_list, nodes=nodes)
+    line = lab.bad_line("arb", cluster.nodes[1].host.name, 10)
+    winners, losers = list(cluster.nodes)[: nodes // 2], list(cluster.nodes)[nodes // 2 :]
+    cluster.partition(winners, losers)
+    cluster.wait_quorate(winners, not_quorate=losers)
+    lease_ms = status(cluster.nodes[1])["vote"]["lease_left_ms"]
+    before = reconnections(cluster.nodes[1])
+    for share in (0.07, 0.15, 0.26):
+        line.delay(share * lease_ms)
+        cluster.hold(f"a round trip takes {2 * share:.0%} of the lease", winners, lease_ms / 1000)
+    assert reconnections(cluster.nodes[1]) == before
     check_no_overlap(lab)
 
 
