@@ -30,6 +30,8 @@
  */
 #define REFUSED_MS 60000
 #define LONG_PAUSE_MS 15000
+/* How long the oldest lookup is kept. Behind a router that ignores AAAA queries, glibc needs 15 s. */
+#define LOOKUP_MS 60000
 
 /* ---- addresses ---- */
 
@@ -214,21 +216,30 @@ static void close_lookup(struct agent *a, struct known_host *host, size_t index)
 }
 
 /*
- * Starts a lookup of the present host. As with attempts, the oldest one is kept for connect_timeout, since
- * the name service may be slow. The new one is for a query that was lost, which the resolver repeats only
- * after 5 s.
+ * Starts a lookup of the present host. As with attempts, the oldest one is kept, since the name service may
+ * be slow. The new one is for a query that was lost, which the resolver repeats only after 5 s.
  */
 static void start_lookup(struct agent *a)
 {
     struct known_host *host = &a->rounds.hosts[a->host];
+    uint32_t timeout_ms = MAX(LOOKUP_MS, a->config.timing.connect_timeout_ms);
 
-    while (host->lookup_count > 0 &&
-           a->now_ms - host->lookups[0].began_ms >= a->config.timing.connect_timeout_ms)
+    while (host->lookup_count > 0 && a->now_ms - host->lookups[0].began_ms >= timeout_ms)
         close_lookup(a, host, 0);
     if (host->lookup_count == AGENT_LOOKUPS_MAX)
         close_lookup(a, host, AGENT_LOOKUPS_MAX - 1);
     host->lookups[host->lookup_count++] = (struct lookup){++a->rounds.last_conn, a->now_ms};
     agent_act_resolve(a, a->rounds.last_conn);
+}
+
+/*
+ * Closes the lookups that began before the one with this number, which has succeeded. Their answers could be
+ * a minute old. A newer lookup goes on, so that it can correct such an answer.
+ */
+static void close_older_lookups(struct agent *a, struct known_host *host, uint64_t conn)
+{
+    while (host->lookup_count > 0 && host->lookups[0].conn < conn)
+        close_lookup(a, host, 0);
 }
 
 /* ---- refused certificates ---- */
@@ -501,8 +512,6 @@ static void on_addresses(struct agent *a, size_t host, const struct agent_lookup
     struct rounds *r = &a->rounds;
     bool has_new = take_addresses(&r->hosts[host], result);
 
-    while (r->hosts[host].lookup_count > 0)
-        close_lookup(a, &r->hosts[host], 0);
     for (size_t i = r->attempt_count; i-- > 0;) {
         if (!rounds_know(a, &r->attempts[i].to))
             close_attempt(a, i);
@@ -523,6 +532,7 @@ void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_looku
     if (!take_lookup(a, conn, &host))
         return;
     if (result->count > 0) {
+        close_older_lookups(a, &a->rounds.hosts[host], conn);
         on_addresses(a, host, result);
     } else {
         problem_on_failed_lookup(a, host, result->text);

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """name_server.py FILE: a name server on 127.0.0.1 that gives the same answer for every name, read from FILE each time:
-IP addresses, "unknown" (there is no such name), or "silent" (no answer). Prints a line for each question."""
+IP addresses, "unknown" (there is no such name), or "silent" (no answer). With "no-aaaa " before the addresses, it
+ignores questions for AAAA records, as some routers do. Prints a line for each question."""
 
 from __future__ import annotations
 
@@ -45,8 +46,9 @@ def main() -> None:
             datagram, client = server.recvfrom(512)
             says = pathlib.Path(sys.argv[1]).read_text(encoding="ascii").strip()
             print(f"asked: {says}", flush=True)
-            if says != "silent":
-                server.sendto(_reply(datagram, says), client)
+            if says == "silent" or (says.startswith("no-aaaa ") and _question(datagram)[1] == _TYPES[6]):
+                continue
+            server.sendto(_reply(datagram, says.removeprefix("no-aaaa ")), client)
 
 
 if __name__ == "__main__":

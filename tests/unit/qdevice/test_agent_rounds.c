@@ -376,6 +376,58 @@ TEST(slow_lookup_finds_a_moved_arbiter_with_one_host_or_several)
     }
 }
 
+TEST(lookup_may_take_up_to_a_minute)
+{
+    /*
+     * With two hosts, the answer may arrive just as the other host's turn begins. That turn has a lookup and
+     * an attempt. Then two lookups of the first host get a head start each, and there are two short pauses.
+     */
+    const uint32_t other_turn_ms = 8000 + 3 * 600 + 200;
+
+    for (uint32_t lookup_ms = 15000; lookup_ms < 60000; lookup_ms += 22000) {
+        for (int is_list = 0; is_list < 2; is_list++) {
+            start("0", is_list ? "2" : NULL);
+            put(0, LIVE, 0);
+            site.lookup_ms = lookup_ms;
+            expect_session_within(lookup_ms + (is_list ? other_turn_ms : 100), 0);
+            run_for(1000);
+            put(0, SILENT, 0);
+            put(1, LIVE, 0);
+            site.records[0] = "1";
+            expect_session_within(LEASE_MS + lookup_ms + (is_list ? other_turn_ms : 300), 1);
+        }
+    }
+}
+
+TEST(lookup_is_abandoned_after_a_minute)
+{
+    start("0", NULL);
+    site.lookup_ms = UINT32_MAX;
+    run_for(70000);
+    assert_in_range(d.now_ms - d.requests[0].began_ms, 0, 60000);
+}
+
+TEST(newer_lookup_prevails_whichever_is_answered_first)
+{
+    static const char *const records[] = {"0", "1"};
+
+    for (int first = 0; first < 2; first++) {
+        struct agent_driver_request lookups[2];
+
+        start("", NULL);
+        agent_driver_pass(&d, 30000);
+        assert_int_equal(d.request_count, 2);
+        memcpy(lookups, d.requests, sizeof(lookups));
+        put(0, LIVE, 0);
+        put(1, LIVE, 0);
+        site.records[0] = records[first];
+        answer_lookup(lookups[first]);
+        site.records[0] = records[1 - first];
+        answer_lookup(lookups[1 - first]);
+        expect_session_within(100, 1);
+    }
+}
+
 TEST(lost_query_does_not_cost_the_vote_when_the_arbiter_moves)
 {
     start_session("0", NULL);

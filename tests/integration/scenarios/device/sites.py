@@ -94,6 +94,19 @@ def test_device_dark_line_and_dns__does_not_wait_for_the_lookup(lab):
     cluster.wait_quorate([1], not_quorate=[2])
 
 
+def test_device_router_ignores_aaaa__votes_after_the_slow_lookup(lab):
+    """glibc then needs 15 s, which is longer than connect_timeout."""
+    lab.arbiter().know_all()
+    cluster, _ = Site((LIVE_4,)).build(lab)
+    for node in cluster.nodes.values():
+        Names(node.host, f"no-aaaa {LIVE_4}")
+    cluster.start()
+    for node in cluster.nodes.values():
+        wait_attached(node)
+        wait_cast(node, "yes", 45)
+        assert "the name service does not answer" in node.device.text(), "the lookup was not slow"
+
+
 @pytest.mark.parametrize("nodes", [2, 4])
 def test_device_moved_by_dns__all_nodes_leave_the_old_arbiter_that_still_runs(lab, nodes):
     """The record changes while attempts at the old address are open. When the line returns, none of them may win."""
