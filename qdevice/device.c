@@ -20,6 +20,7 @@
 #include "common/os/event_log.h"
 #include "common/os/tcp.h"
 #include "qdevice/core/ring_dir.h"
+#include "qdevice/helper.h"
 #include "qdevice/link/credentials.h"
 
 #define VOTER_END_MS 1000
@@ -559,6 +560,7 @@ static void on_tick(void *context)
     struct device *device = context;
     uint32_t watched = agent_watched_node(device->agent);
 
+    helper_reap_killed();
     report_host(device);
     if (watched != 0 && core_device_votes(device->core, watched))
         step(device, &(struct agent_event){.type = AGENT_EV_PEER_VOTES});

@@ -9,6 +9,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/alloc.h"
+#include "common/base/array.h"
+
+/* The children that have been killed, but not reaped yet. */
+static struct {
+    pid_t *pids;
+    size_t count, capacity;
+} killed;
+
 static void keep_only(int fd)
 {
     for (int i = 0; i < fd; i++)
@@ -58,4 +67,19 @@ bool helper_reap(pid_t pid, uint32_t timeout_ms)
         poll(NULL, 0, 1);
     }
     return true;
+}
+
+void helper_kill(pid_t pid)
+{
+    kill(pid, SIGKILL);
+    q_require_memory(ARRAY_HAS_ROOM(killed.pids, killed.count, killed.capacity));
+    killed.pids[killed.count++] = pid;
+}
+
+void helper_reap_killed(void)
+{
+    for (size_t i = killed.count; i-- > 0;) {
+        if (helper_reap(killed.pids[i], 0))
+            ARRAY_REMOVE(killed.pids, killed.count, i);
+    }
 }

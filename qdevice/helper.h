@@ -22,4 +22,13 @@ pid_t helper_fork(const char *name, int socket_flags, int *fd);
 /* Waits up to timeout_ms for the child to exit, and reaps it. Returns false if it is still running. */
 bool helper_reap(pid_t pid, uint32_t timeout_ms);
 
+/*
+ * Kills a child without waiting for it. On a busy machine, even a killed process can take seconds to exit,
+ * and the agent must renew its lease meanwhile. helper_reap_killed() reaps the child later.
+ */
+void helper_kill(pid_t pid);
+
+/* Reaps the children of helper_kill() that have exited. Never blocks. The device calls it once a second. */
+void helper_reap_killed(void);
+
 #endif

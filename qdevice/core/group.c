@@ -22,7 +22,6 @@
 #define TRY_AGAIN_MS 20
 #define NO_CORE_MS 500
 #define RESTART_MS 1000
-#define REAP_MS 100 /* a killed process normally ends at once */
 
 /* A packet from the helper to the daemon. Packets in the other direction are just the message to send. */
 struct report {
@@ -134,8 +133,7 @@ static void stop_helper(struct group *group)
         return;
     qb_loop_poll_del(group->loop, group->fd);
     close(group->fd);
-    kill(group->pid, SIGKILL);
-    (void)helper_reap(group->pid, REAP_MS);
+    helper_kill(group->pid);
     group->pid = 0;
 }
 

@@ -4,10 +4,8 @@
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "qdevice/helper.h"
@@ -74,8 +72,7 @@ void resolver_cancel(struct resolver *resolver)
     qb_loop_poll_del(resolver->loop, resolver->fd);
     close(resolver->fd);
     resolver->fd = -1;
-    kill(resolver->pid, SIGKILL);
-    waitpid(resolver->pid, NULL, 0);
+    helper_kill(resolver->pid);
     resolver->pid = 0;
 }
 

@@ -49,7 +49,7 @@ static void close_socket(struct voter *voter)
 void voter_kill(struct voter *voter)
 {
     if (voter->pid > 0)
-        kill(voter->pid, SIGKILL);
+        helper_kill(voter->pid);
     close_socket(voter);
     voter->pid = -1;
 }

@@ -50,7 +50,7 @@ enum q_err voter_hear(struct voter *voter, struct voting_report *report);
 /* Stops and reaps the voter, with SIGKILL after timeout_ms. Call it once the device has left votequorum. */
 void voter_stop(struct voter *voter, uint32_t timeout_ms);
 
-/* Kills a voter that has died or does not answer, even if it is stopped. The caller has to reap it. */
+/* Kills a voter that has died or does not answer, even if it is stopped. Does not wait for it. */
 void voter_kill(struct voter *voter);
 
 #endif

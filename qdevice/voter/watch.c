@@ -9,7 +9,6 @@
 #include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
-#include "qdevice/helper.h"
 
 static void step(struct voter_watch *watch, struct supervisor_event event);
 static void send_command(struct voter_watch *watch);
@@ -63,16 +62,8 @@ static int32_t on_successor(int32_t fd, int32_t revents, void *data)
     return 0;
 }
 
-/* Reaps a killed voter without waiting. On a busy machine, it can take a while to exit. */
-static void reap_former(struct voter_watch *watch)
-{
-    if (watch->former != 0 && helper_reap(watch->former, 0))
-        watch->former = 0;
-}
-
 static void on_time(void *data)
 {
-    reap_former(data);
     /* Read pending reports first. If this process has stalled, the voter would otherwise seem silent. */
     hear(data);
     step(data, (struct supervisor_event){.type = SUPERVISOR_EV_TIME});
@@ -103,8 +94,6 @@ static void end_voter(struct voter_watch *watch, struct voter *voter)
 {
     if (voter->pid < 0)
         return;
-    reap_former(watch);
-    watch->former = voter->pid;
     qb_loop_poll_del(watch->loop, voter->fd);
     voter_kill(voter);
 }

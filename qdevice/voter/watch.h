@@ -35,7 +35,6 @@ struct voter_watch {
     struct supervisor supervisor;
     struct voter voter;
     struct voter successor; /* VOTER_NONE, except while the voter is silent */
-    pid_t former;           /* a killed voter that has not ended yet; 0: none */
     bool unsent;            /* the newest command was not sent, because the socket was full */
     bool unsent_poll;       /* one of the unsent commands asked for a poll */
     struct loop_timer timer;

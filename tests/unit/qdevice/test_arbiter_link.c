@@ -5,8 +5,11 @@
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
+#include "qdevice/helper.h"
 #include "qdevice/link/arbiter_link.h"
 #include "tests/unit/support/unit.h"
 
@@ -123,6 +126,24 @@ TEST(result_of_a_superseded_lookup_is_discarded)
     qb_loop_run(loop);
     assert_int_equal(resolved, 1);
     assert_string_equal(found.addresses[0].text, "192.0.2.2");
+}
+
+/* A process that is still there after the close, if only as a zombie, shows that nobody has waited for it. */
+TEST(closed_lookups_are_reaped_later_without_waiting)
+{
+    pid_t pids[40];
+    struct q_failure why;
+    siginfo_t info;
+
+    for (size_t i = 0; i < ARRAY_COUNT(pids); i++) {
+        assert_int_equal(arbiter_link_resolve(&arbiter_link, i + 1, "localhost", 4, &why), Q_OK);
+        pids[i] = arbiter_link.resolvers[0].pid;
+        arbiter_link_close(&arbiter_link, i + 1, false);
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(pids); i++)
+        assert_int_equal(waitid(P_PID, (id_t)pids[i], &info, WEXITED | WNOWAIT), 0);
+    helper_reap_killed();
+    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
 }
 
 static int open_descriptors(void)

@@ -242,7 +242,7 @@ def test_device_election_setting__follows_reloads_and_survives_restarts(lab):
     first.crash_corosync()
     first.start_corosync()
     wait_for("a second election", lambda: first.device.text().count("this node is elected") == 2, 30)
-    assert zombies(first) + zombies(second) == [], "zombies"
+    wait_for("all processes to be reaped", lambda: zombies(first) + zombies(second) == [], 10)
     cluster.config.net["without_arbiter"] = 300
     reload(cluster, 1)
     _wait_roles(cluster, "free", "free")

@@ -9,7 +9,16 @@ import pytest
 
 from lab import doctor, untidy
 from lab.names import Names
-from lab.our_device import DEFAULT_LEASE_MS, check_no_overlap, reconnections, split, status, wait_attached, wait_cast
+from lab.our_device import (
+    DEFAULT_LEASE_MS,
+    check_no_overlap,
+    reconnections,
+    split,
+    status,
+    wait_attached,
+    wait_cast,
+    zombies,
+)
 from lab.untidy import ABSENT_4, CLOSED_4, LIVE_4, LIVE_6, MOVED_4, NO_ROUTE_6, SILENT_4, SILENT_6, Site
 from lab.wait import now_ns, wait_for
 
@@ -105,6 +114,7 @@ def test_device_router_ignores_aaaa__votes_after_the_slow_lookup(lab):
         wait_attached(node)
         wait_cast(node, "yes", 45)
         assert "the name service does not answer" in node.device.text(), "the lookup was not slow"
+    wait_for("all lookups to be reaped", lambda: not any(map(zombies, cluster.nodes.values())), 10)
 
 
 @pytest.mark.parametrize("nodes", [2, 4])
