@@ -376,8 +376,8 @@ uint64_t rounds_deadline_ms(const struct agent *a);
 /* ---- link.c: the connection to an arbiter ---- */
 /* Starts to connect, from the first host on. Does nothing while the core hangs. */
 void link_begin(struct agent *a);
-/* Returns whether an attempt that has just succeeded, after connect_ms, may become the connection. */
-bool link_can_adopt(const struct agent *a, uint64_t connect_ms);
+/* Returns why an attempt that has just succeeded must not become the connection, or NULL if it may. */
+const char *link_why_not_adopt(const struct agent *a, const struct attempt *attempt);
 /* Makes the attempt the connection, in place of any silent session, and begins the handshake. */
 void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certificate);
 /* Enters a step of the handshake, from AGENT_PREINIT to AGENT_INIT, and starts its timeout. */

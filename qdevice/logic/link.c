@@ -3,6 +3,7 @@
  * Decides which TCP connection speaks the protocol, and when to give it up. rounds.c may have several
  * attempts open, but only one at a time is adopted, so a node never has two sessions.
  */
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/param.h>
@@ -32,6 +33,12 @@ static bool works(const struct agent *a)
 
 /* ---- the end of a connection ---- */
 
+/* Writes to the debug log why the connection ends. The ordinary log has only the furthest attempt. */
+static void log_end(struct agent *a, const char *why)
+{
+    agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: ended: %s", a->conn, a->peer.address.text, why);
+}
+
 /* Notes why the present connection ends. */
 static void note_problem(struct agent *a, enum obstacle obstacle, const char *text)
 {
@@ -41,6 +48,7 @@ static void note_problem(struct agent *a, enum obstacle obstacle, const char *te
         rank = PROBLEM_SILENCE;
     else if (obstacle == OBSTACLE_PORT || (obstacle == OBSTACLE_UNKNOWN && a->link == AGENT_PREINIT))
         rank = PROBLEM_NO_ARBITER;
+    log_end(a, text);
     problem_note(a, &a->peer, rank, obstacle, text);
 }
 
@@ -116,6 +124,7 @@ void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *t
         snprintf(words, sizeof(words), "not accepted (%s); another arbiter may serve this cluster", text);
         note_problem(a, obstacle, words);
     } else if (is_refused && a->link == AGENT_INIT) {
+        log_end(a, text);
         problem_note_refusal(a, obstacle == OBSTACLE_UNKNOWN ? OBSTACLE_REFUSED : obstacle, text);
     } else if (a->link == AGENT_SECURING) {
         snprintf(words, sizeof(words), "%s; quorate doctor shows why", text);
@@ -130,6 +139,8 @@ void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *t
 
 void link_leave(struct agent *a, bool clean_shutdown)
 {
+    if (a->link != AGENT_IDLE)
+        log_end(a, "this node leaves the arbiter");
     hang_up(a, clean_shutdown);
     rounds_stop(a);
 }
@@ -162,15 +173,23 @@ void link_restart(struct agent *a, const char *why)
 
 /* ---- the handshake ---- */
 
-bool link_can_adopt(const struct agent *a, uint64_t connect_ms)
+const char *link_why_not_adopt(const struct agent *a, const struct attempt *attempt)
 {
-    if (a->shutting_down || link_is_in_handshake(a))
-        return false;
+    uint64_t connect_ms = a->now_ms - attempt->began_ms;
+
+    if (attempt->to.host != a->host)
+        return "it is now another host's turn";
+    if (a->shutting_down)
+        return "the device is stopping";
+    if (link_is_in_handshake(a))
+        return "another address has answered first";
     /*
      * A silent session may only be slow, and can still renew the lease. It is given up only for a connection
      * that is fast enough to do so in its place.
      */
-    return a->link == AGENT_IDLE || a->now_ms + RENEWAL_ROUND_TRIPS * connect_ms <= a->heard_until_ms;
+    if (a->link == AGENT_READY && a->now_ms + RENEWAL_ROUND_TRIPS * connect_ms > a->heard_until_ms)
+        return "it is too slow to renew the lease in place of the silent session";
+    return NULL;
 }
 
 void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certificate)

@@ -15,7 +15,10 @@
  *
  * The rounds are suspended during the winner's handshake, and resume if that fails. They also run beside a
  * session that has fallen silent, to find out whether another address of its host works.
+ *
+ * The debug log has the start and the end of each lookup and attempt, under its number.
  */
+#include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -87,7 +90,7 @@ static bool has_due_address(const struct agent *a)
 
 /* ---- attempts ---- */
 
-/* Removes the attempt with this number from the list, and copies it to *found. False if there is none. */
+/* Removes the attempt with this number from the list, and copies it to *found. False if none. */
 static bool take_attempt(struct agent *a, uint64_t conn, struct attempt *found)
 {
     for (size_t i = 0; i < a->rounds.attempt_count; i++) {
@@ -100,16 +103,21 @@ static bool take_attempt(struct agent *a, uint64_t conn, struct attempt *found)
     return false;
 }
 
-static void close_attempt(struct agent *a, size_t index)
+/* Gives up an attempt that has not been answered. */
+static void close_attempt(struct agent *a, size_t index, const char *why)
 {
-    agent_act_close(a, a->rounds.attempts[index].conn, false);
+    const struct attempt *attempt = &a->rounds.attempts[index];
+
+    agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: abandoned after %" PRIu64 " ms: %s",
+                   attempt->conn, attempt->to.address.text, a->now_ms - attempt->began_ms, why);
+    agent_act_close(a, attempt->conn, false);
     ARRAY_REMOVE(a->rounds.attempts, a->rounds.attempt_count, index);
 }
 
-static void close_attempts(struct agent *a)
+static void close_attempts(struct agent *a, const char *why)
 {
     while (a->rounds.attempt_count > 0)
-        close_attempt(a, 0);
+        close_attempt(a, 0, why);
 }
 
 /* Closes the attempts at an endpoint, except for the `keep` oldest. */
@@ -119,7 +127,7 @@ static void close_attempts_at(struct agent *a, const struct endpoint *endpoint, 
 
     for (size_t i = 0; i < a->rounds.attempt_count;) {
         if (endpoint_equal(&a->rounds.attempts[i].to, endpoint) && ++seen > keep)
-            close_attempt(a, i);
+            close_attempt(a, i, "another attempt at this address replaces it");
         else
             i++;
     }
@@ -135,10 +143,10 @@ static void make_room(struct agent *a, const struct endpoint *to)
     const struct rounds *r = &a->rounds;
 
     while (r->attempt_count > 0 && a->now_ms - r->attempts[0].began_ms >= a->config.timing.connect_timeout_ms)
-        close_attempt(a, 0);
+        close_attempt(a, 0, "it has timed out");
     close_attempts_at(a, to, 1);
     if (r->attempt_count == AGENT_ATTEMPTS_MAX)
-        close_attempt(a, 0);
+        close_attempt(a, 0, "too many attempts are open");
 }
 
 /*
@@ -163,6 +171,7 @@ static void try_address(struct agent *a, struct known_address *known)
     attempt.overdue_ms = a->now_ms + MAX(timing->attempt_ms, expected_ms);
     r->attempts[r->attempt_count++] = attempt;
     r->next_ms = a->now_ms + MAX(CONNECTION_ATTEMPT_DELAY_MS, expected_ms);
+    agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: started", attempt.conn, attempt.to.address.text);
     agent_act_connect(a, &attempt);
 }
 
@@ -193,8 +202,8 @@ static void note_overdue_attempts(struct agent *a)
 
 /* ---- lookups ---- */
 
-/* Removes the lookup with this number from its host's list, and sets *host. False if there is none. */
-static bool take_lookup(struct agent *a, uint64_t conn, size_t *host)
+/* Removes the lookup with this number from its host's list, and sets *host and *found. False if there is none. */
+static bool take_lookup(struct agent *a, uint64_t conn, size_t *host, struct lookup *found)
 {
     for (*host = 0; *host < a->config.host_count; (*host)++) {
         struct known_host *known = &a->rounds.hosts[*host];
@@ -202,6 +211,7 @@ static bool take_lookup(struct agent *a, uint64_t conn, size_t *host)
         for (size_t i = 0; i < known->lookup_count; i++) {
             if (known->lookups[i].conn != conn)
                 continue;
+            *found = known->lookups[i];
             ARRAY_REMOVE(known->lookups, known->lookup_count, i);
             return true;
         }
@@ -209,9 +219,13 @@ static bool take_lookup(struct agent *a, uint64_t conn, size_t *host)
     return false;
 }
 
-static void close_lookup(struct agent *a, struct known_host *host, size_t index)
+static void close_lookup(struct agent *a, struct known_host *host, size_t index, const char *why)
 {
-    agent_act_close(a, host->lookups[index].conn, false);
+    const struct lookup *lookup = &host->lookups[index];
+
+    agent_act_note(a, LOG_DEBUG, "lookup %" PRIu64 ": abandoned after %" PRIu64 " ms: %s", lookup->conn,
+                   a->now_ms - lookup->began_ms, why);
+    agent_act_close(a, lookup->conn, false);
     ARRAY_REMOVE(host->lookups, host->lookup_count, index);
 }
 
@@ -225,10 +239,12 @@ static void start_lookup(struct agent *a)
     uint32_t timeout_ms = MAX(LOOKUP_MS, a->config.timing.connect_timeout_ms);
 
     while (host->lookup_count > 0 && a->now_ms - host->lookups[0].began_ms >= timeout_ms)
-        close_lookup(a, host, 0);
+        close_lookup(a, host, 0, "it has timed out");
     if (host->lookup_count == AGENT_LOOKUPS_MAX)
-        close_lookup(a, host, AGENT_LOOKUPS_MAX - 1);
+        close_lookup(a, host, AGENT_LOOKUPS_MAX - 1, "a new lookup replaces it");
     host->lookups[host->lookup_count++] = (struct lookup){++a->rounds.last_conn, a->now_ms};
+    agent_act_note(a, LOG_DEBUG, "lookup %" PRIu64 ": started for %s", a->rounds.last_conn,
+                   a->hosts[a->host]);
     agent_act_resolve(a, a->rounds.last_conn);
 }
 
@@ -239,7 +255,7 @@ static void start_lookup(struct agent *a)
 static void close_older_lookups(struct agent *a, struct known_host *host, uint64_t conn)
 {
     while (host->lookup_count > 0 && host->lookups[0].conn < conn)
-        close_lookup(a, host, 0);
+        close_lookup(a, host, 0, "a newer lookup has succeeded");
 }
 
 /* ---- refused certificates ---- */
@@ -349,7 +365,7 @@ static void end_round(struct agent *a)
      * While a lease runs out, a slow host must not draw this node away from the arbiter that has granted it.
      */
     if (a->config.host_count > 1 && vote_rides(a))
-        close_attempts(a);
+        close_attempts(a, "it is now another host's turn");
     a->host = (a->host + 1) % a->config.host_count;
     if (a->group != 0 && r->failed < a->config.host_count) {
         begin_round(a);
@@ -428,10 +444,10 @@ void rounds_resume(struct agent *a)
 
 static void close_all(struct agent *a)
 {
-    close_attempts(a);
+    close_attempts(a, "it is no longer needed");
     for (struct known_host *host = a->rounds.hosts; host < a->rounds.hosts + AGENT_HOSTS_MAX; host++) {
         while (host->lookup_count > 0)
-            close_lookup(a, host, 0);
+            close_lookup(a, host, 0, "it is no longer needed");
     }
 }
 
@@ -514,7 +530,7 @@ static void on_addresses(struct agent *a, size_t host, const struct agent_lookup
 
     for (size_t i = r->attempt_count; i-- > 0;) {
         if (!rounds_know(a, &r->attempts[i].to))
-            close_attempt(a, i);
+            close_attempt(a, i, "the name no longer resolves to this address");
     }
     problem_on_addresses(a, host);
     if (host != a->host)
@@ -525,12 +541,26 @@ static void on_addresses(struct agent *a, size_t host, const struct agent_lookup
         link_drop(a, OBSTACLE_NETWORK, "its name no longer resolves to %s", a->peer.address.text);
 }
 
+static void log_answer(struct agent *a, const struct lookup *lookup, const struct agent_lookup *result)
+{
+    uint64_t took_ms = a->now_ms - lookup->began_ms;
+
+    if (result->count == 0)
+        agent_act_note(a, LOG_DEBUG, "lookup %" PRIu64 ": failed after %" PRIu64 " ms: %s", lookup->conn,
+                       took_ms, result->text);
+    for (uint32_t i = 0; i < result->count; i++)
+        agent_act_note(a, LOG_DEBUG, "lookup %" PRIu64 ": found %s after %" PRIu64 " ms", lookup->conn,
+                       result->addresses[i].text, took_ms);
+}
+
 void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result)
 {
+    struct lookup lookup;
     size_t host;
 
-    if (!take_lookup(a, conn, &host))
+    if (!take_lookup(a, conn, &host, &lookup))
         return;
+    log_answer(a, &lookup, result);
     if (result->count > 0) {
         close_older_lookups(a, &a->rounds.hosts[host], conn);
         on_addresses(a, host, result);
@@ -556,28 +586,41 @@ static bool must_ask_again(const struct agent *a)
     return r->hosts[a->host].lookup_count > 1 && !r->has_asked_again;
 }
 
+/* Closes an attempt that has just succeeded. */
+static void turn_down(struct agent *a, const struct attempt *attempt, const char *why)
+{
+    agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: closed: %s", attempt->conn,
+                   attempt->to.address.text, why);
+    agent_act_close(a, attempt->conn, false);
+}
+
 void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate)
 {
     struct rounds *r = &a->rounds;
     struct known_address *known;
     struct attempt attempt;
+    const char *objection;
 
     if (!take_attempt(a, conn, &attempt))
         return;
+    agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: accepted after %" PRIu64 " ms", conn,
+                   attempt.to.address.text, a->now_ms - attempt.began_ms);
     close_attempts_at(a, &attempt.to, 0);
     known = find_address(a, &attempt.to);
     known->answer_ms = a->now_ms - attempt.began_ms;
     /* An address that comes second gets another attempt if the winner's handshake fails. */
     known->is_due = link_is_in_handshake(a);
-    if (attempt.to.host != a->host || !link_can_adopt(a, known->answer_ms)) {
-        agent_act_close(a, conn, false);
+    objection = link_why_not_adopt(a, &attempt);
+    if (objection != NULL) {
+        turn_down(a, &attempt, objection);
         rounds_advance(a);
         return;
     }
     if (must_ask_again(a)) {
         r->has_asked_again = true;
-        agent_act_close(a, conn, false);
-        close_attempts(a);
+        objection = "the address may be outdated, so the name is looked up once more";
+        turn_down(a, &attempt, objection);
+        close_attempts(a, objection);
         begin_round(a);
         return;
     }
@@ -595,6 +638,8 @@ void rounds_on_failed(struct agent *a, uint64_t conn, enum obstacle obstacle, co
 
     if (!take_attempt(a, conn, &attempt))
         return;
+    agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: failed after %" PRIu64 " ms: %s", conn,
+                   attempt.to.address.text, a->now_ms - attempt.began_ms, text);
     if (obstacle == OBSTACLE_PORT)
         find_address(a, &attempt.to)->answer_ms = a->now_ms - attempt.began_ms;
     if (a->link == AGENT_IDLE)

@@ -463,6 +463,68 @@ TEST(rotated_or_repeated_records_do_not_disturb_an_attempt)
     expect_session_within(4750, 0);
 }
 
+/* ---- the debug log ---- */
+
+static void expect_logged(const char *text)
+{
+    if (strstr(d.log, text) == NULL)
+        fail_msg("\"%s\" is not in the log:\n%s", text, d.log);
+}
+
+static void accept_oldest_attempt(void)
+{
+    agent_driver_step(&d, &(struct agent_event){.type = AGENT_EV_CONNECTED, .conn = d.requests[0].conn});
+}
+
+TEST(debug_log_has_each_lookup_and_its_outcome)
+{
+    start("", NULL);
+    expect_logged("lookup 1: started for a\n");
+    agent_driver_pass(&d, 20);
+    agent_driver_resolved(&d, 0);
+    expect_logged("lookup 1: failed after 20 ms: no such host\n");
+    agent_driver_pass(&d, 9051);
+    agent_driver_resolved(&d, 2);
+    expect_logged("lookup 3: found 0 after 899 ms\nlookup 3: found 1 after 899 ms\n");
+    expect_logged("lookup 2: abandoned after 9000 ms: a newer lookup has succeeded\n");
+}
+
+TEST(debug_log_has_each_attempt_and_its_outcome)
+{
+    start("", NULL);
+    agent_driver_resolved(&d, 4);
+    expect_logged("attempt 2 at 0: started\n");
+    agent_driver_pass(&d, 750);
+    disconnect(2, OBSTACLE_PORT);
+    expect_logged("attempt 2 at 0: failed after 750 ms: closed\n");
+    accept_oldest_attempt();
+    expect_logged("attempt 3 at 1: accepted after 500 ms\n");
+    accept_oldest_attempt();
+    expect_logged("attempt 4 at 2: closed: another address has answered first\n");
+    disconnect(3, OBSTACLE_UNKNOWN);
+    expect_logged("attempt 3 at 1: ended: closed\n");
+    agent_driver_core_hung(&d, true);
+    expect_logged("attempt 5 at 3: abandoned after 0 ms: it is no longer needed\n");
+}
+
+TEST(debug_log_says_why_an_accepted_attempt_is_closed)
+{
+    start_session("01", NULL);
+    agent_driver_pass(&d, 1600);
+    accept_oldest_attempt();
+    expect_logged("at 1: closed: it is too slow to renew the lease in place of the silent session\n");
+    start("", "");
+    agent_driver_resolved(&d, 1);
+    agent_driver_pass(&d, 700);
+    accept_oldest_attempt();
+    expect_logged("at 0: closed: it is now another host's turn\n");
+    start("", NULL);
+    agent_driver_resolved(&d, 1);
+    agent_driver_pass(&d, 3000);
+    accept_oldest_attempt();
+    expect_logged("at 0: closed: the address may be outdated, so the name is looked up once more\n");
+}
+
 /* ---- what the status says ---- */
 
 static void expect_lasting_cause(const char *cause)
