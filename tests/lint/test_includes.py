@@ -9,8 +9,10 @@ so they have no access to clocks, descriptors or I/O libraries.
 
 The subdirectories and modules (X.c with X.h) of a directory do not include each other in a cycle.
 
-The files of one state machine share a header called X_internal.h, X_machine.h or machine.h. Only files in or below its
-directory may include it, and it may include their headers.
+The headers of the arbiter's and the device's logic are private to it, unless PUBLIC lists them.
+
+The files of other state machines share a header called X_internal.h or machine.h. Only files in or below its directory
+may include it, and it may include their headers.
 """
 import os
 import re
@@ -63,6 +65,27 @@ BORROWED = {
         "qnetd/logic/verdict.h",
     ),
 }
+# The headers that the rest of the product may include. All others below these directories are private.
+PUBLIC = {
+    "qnetd/logic/": (
+        "arbiter.h",
+        "cluster.h",
+        "grant_record.h",
+        "lease.h",
+        "owner.h",
+        "ranking.h",
+        "verdict.h",
+    ),
+    "qdevice/logic/": (
+        "agent.h",
+        "command_line.h",
+        "device_config.h",
+        "keys.h",
+        "supervisor.h",
+        "timing.h",
+        "voting.h",
+    ),
+}
 INSIDES = re.compile(r"(_internal|machine)\.h$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^">]+)[">]', re.MULTILINE)
 
@@ -80,6 +103,13 @@ def layer(path):
     if path.startswith(LOGIC):
         return "logic"
     return "shell"
+
+
+def is_hidden_from(path, header):
+    for logic, public in PUBLIC.items():
+        if header.startswith(logic):
+            return not path.startswith(logic) and header.removeprefix(logic) not in public
+    return INSIDES.search(header) and not path.startswith(directory(header) + "/")
 
 
 def check(path, text, known):
@@ -108,8 +138,8 @@ def check(path, text, known):
                 wrong = "depends on common, not the other way round"
             elif own != "tests" and other == "tests":
                 wrong = "belongs to the tests"
-            elif own != "tests" and INSIDES.search(header) and not path.startswith(directory(header) + "/"):
-                wrong = "is for the files of its directory"
+            elif own != "tests" and is_hidden_from(path, header):
+                wrong = "is private to its state machine"
             elif mine in ("wire", "pure") and layer(header) not in ("wire", "pure"):
                 wrong = "is not pure"
             elif mine == "logic" and layer(header) == "shell":
@@ -172,7 +202,7 @@ def test_no_cycle_among_modules_or_directories():
 
 
 SAMPLE_HEADERS = {
-    "qnetd/logic/a_machine.h",
+    "core/totem/machine.h",
     "common/base/err.h",
     "common/shell.h",
     "qnetd/shell.h",
@@ -195,7 +225,8 @@ WRONG = {
     "a component in certs": ("certs/main.c", '#include "qnetd/shell.h"'),
     "tests in a program": ("qnetd/main.c", '#include "tests/a.h"'),
     "a path from the directory": ("qnetd/main.c", '#include "shell.h"'),
-    "the insides of another directory's machine": ("qnetd/main.c", '#include "qnetd/logic/a_machine.h"'),
+    "the insides of another directory's machine": ("core/main.c", '#include "core/totem/machine.h"'),
+    "a header of the logic that is not listed as public": ("qnetd/main.c", '#include "qnetd/logic/a.h"'),
 }
 CYCLES = {
     "two modules": {"a/b.h": '#include "a/c.h"', "a/c.c": '#include "a/b.h"'},
