@@ -26,11 +26,12 @@ from pathlib import Path
 
 SRC = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("Q_BUILD", SRC / "build")).resolve()
-RULES = {
-    "qnetd": "agreement arrival confirm_off delivery durable extended ffsplit grace lease lms presence ranking record"
-    " stale view",
-    "qdevice": "confirm_off election vote voting without_arbiter",
+NOT_RULES = {
+    "qnetd": "arbiter clusters emit grant_record init owner report services session verdict",
+    "qdevice": "act agent cause command_line conversation device_config keys link node_keys presence problem rounds"
+    " store supervisor timing weight",
 }
+"""All other C files below COMPONENT/logic hold voting rules, so a rule that moves to a new file is still tried."""
 SLOW = {"test_identity", "test_ffsplit", "test_lms"}
 """These take seconds, so test_NAME runs only for the mutants of NAME.c."""
 SURVIVORS_PERCENT_MAX = 5
@@ -157,14 +158,18 @@ def accepted_survivors():
     return set(re.findall(r"^(\w.*)\n +\S", text, re.MULTILINE))
 
 
+def logic_files():
+    return [path.relative_to(SRC) for component in NOT_RULES for path in sorted(SRC.glob(f"{component}/logic/**/*.c"))]
+
+
 def main():
-    rules = [f"{component}/logic/{name}.c" for component, names in RULES.items() for name in names.split()]
+    rules = [str(path) for path in logic_files() if path.stem not in NOT_RULES[path.parts[0]].split()]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("files", nargs="*", default=rules, help="in qnetd/logic or qdevice/logic (default: the rules)")
     parser.add_argument("--jobs", type=int, default=1)
     options = parser.parse_args()
     for path in options.files:
-        if not re.fullmatch(r"(qnetd|qdevice)/logic/\w+\.c", path) or not (SRC / path).exists():
+        if Path(path) not in logic_files():
             parser.error(f"{path} is not a C file in qnetd/logic or qdevice/logic")
 
     commands = build_commands()
