@@ -329,13 +329,23 @@ static void on_record(struct owner *o, const struct owner_event *event)
 
 /* ---- answers from etcd ---- */
 
-static void after_acquisition(struct owner *o, struct holding *h, const struct owner_event *event)
+/*
+ * Continues an acquisition after a write. `was_ours` means that the cluster's key named this arbiter before.
+ *
+ * A refused write brings the stored record, which normally replaces ours. But if the key named this arbiter
+ * before and still does, then only we have written it, and our release has not reached etcd. The record of
+ * that release is the newest one, so it is kept, just as if the release had succeeded.
+ */
+static void after_acquisition(struct owner *o, struct holding *h, const struct owner_event *event,
+                              bool was_ours)
 {
+    bool has_stayed_ours = was_ours && h->owner == o->id;
+
     if (event->answer == OWNER_DONE && h->written == ACQUIRING) {
         end_acquisition(o, h, true);
         return;
     }
-    if (event->answer == OWNER_REFUSED)
+    if (event->answer == OWNER_REFUSED && !has_stayed_ours)
         set_record(h, event->record);
     try_acquire(o, h);
 }
@@ -368,9 +378,11 @@ static void after_release(struct owner *o, struct holding *h)
 static void on_written(struct owner *o, const struct owner_event *event)
 {
     struct holding *h = find(o, event->name);
+    bool was_ours;
 
     if (h == NULL || !h->in_flight)
         return;
+    was_ours = h->owner == o->id;
     h->in_flight = false;
     if (event->answer == OWNER_REFUSED && event->revision == h->revision && is_free(o, h)) {
         end(o); /* the cluster's key is unchanged, so the write failed because our own key is gone */
@@ -385,7 +397,7 @@ static void on_written(struct owner *o, const struct owner_event *event)
     }
     switch (h->state) {
     case ACQUIRING:
-        after_acquisition(o, h, event);
+        after_acquisition(o, h, event, was_ours);
         return;
     case OWNED:
         after_record(o, h, event);

@@ -245,6 +245,35 @@ TEST(cluster_can_be_reacquired_while_its_release_is_in_flight)
     assert_string_equal(written(OWNER_DONE, 17, 0, ""), "ours [-]");
 }
 
+/* Releases the cluster with the record "new", and wants it back, while the write of "old" is unanswered. */
+static void reacquire_behind_an_unanswered_write(void)
+{
+    own();
+    step((struct owner_event){.type = OWNER_EV_PERSIST, .record = bytes("old")});
+    step((struct owner_event){.type = OWNER_EV_FORGET, .record = bytes("new")});
+    step((struct owner_event){.type = OWNER_EV_ACQUIRE});
+    assert_string_equal(written(OWNER_UNANSWERED, 0, 0, ""), "write@12 owner 1 [new]");
+}
+
+TEST(unwritten_record_outlasts_our_own_earlier_write)
+{
+    reacquire_behind_an_unanswered_write();
+    assert_string_equal(written(OWNER_REFUSED, 15, ME, "old"), "write@15 owner 1 [new]");
+    assert_string_equal(written(OWNER_DONE, 17, 0, ""), "ours [new]");
+}
+
+TEST(unwritten_record_yields_if_another_arbiter_may_have_served_the_cluster)
+{
+    reacquire_behind_an_unanswered_write();
+    assert_string_equal(written(OWNER_REFUSED, 15, 0, "other"), "write@15 owner 1 [other]");
+}
+
+TEST(new_acquisition_takes_a_stored_record_that_names_this_arbiter)
+{
+    step((struct owner_event){.type = OWNER_EV_ACQUIRE});
+    assert_string_equal(written(OWNER_REFUSED, 15, ME, "stored"), "write@15 owner 1 [stored]");
+}
+
 TEST(keepalive_proves_ownership_only_up_to_the_time_it_was_sent)
 {
     uint64_t first = owner_next_keepalive(owner);
