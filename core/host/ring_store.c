@@ -21,6 +21,7 @@ enum q_err ring_store_open(struct ring_store *store, const char *directory, uint
     store->fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (store->fd < 0)
         return q_fail(why, Q_ERR_IO, "Cannot open state directory %s. %s", directory, strerror(errno));
+    snprintf(store->directory, sizeof(store->directory), "%s", directory);
     snprintf(store->ring_name, sizeof(store->ring_name), "ringid_%" PRIu32, node_id);
     snprintf(store->ring_name_new, sizeof(store->ring_name_new), "%s.new", store->ring_name);
     return Q_OK;
@@ -59,10 +60,22 @@ static bool read_file(int directory_fd, const char *name, void *bytes, size_t si
     return whole;
 }
 
-static enum q_err replace_file(int directory_fd, const char *name, const char *name_new, const void *bytes,
-                               size_t size, struct q_failure *why)
+/* Opens the directory again. Purging Debian's corosync deletes it, and our package makes a new one. */
+static void reopen_directory(struct ring_store *store)
 {
-    if (file_replace(directory_fd, name, name_new, bytes, size))
+    int fd = open(store->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd < 0)
+        return;
+    close(store->fd);
+    store->fd = fd;
+}
+
+static enum q_err replace_file(struct ring_store *store, const char *name, const char *name_new,
+                               const void *bytes, size_t size, struct q_failure *why)
+{
+    reopen_directory(store);
+    if (file_replace(store->fd, name, name_new, bytes, size))
         return Q_OK;
     return q_fail(why, Q_ERR_IO, "Cannot write %s in the state directory: %s", name, strerror(errno));
 }
@@ -99,7 +112,7 @@ enum q_err ring_store_save(struct ring_store *store, uint64_t ring_seq, struct q
     if (overwrite(store->ring_fd, ring_seq))
         return Q_OK;
     /* Overwriting has failed, because the file is missing or damaged. Create a new file. */
-    err = replace_file(store->fd, store->ring_name, store->ring_name_new, &ring_seq, sizeof(ring_seq), why);
+    err = replace_file(store, store->ring_name, store->ring_name_new, &ring_seq, sizeof(ring_seq), why);
     if (err == Q_OK)
         open_ring_file(store);
     return err;
@@ -115,6 +128,6 @@ uint32_t ring_store_load_expected(struct ring_store *store, struct q_failure *wh
 
 enum q_err ring_store_save_expected(struct ring_store *store, uint32_t expected_votes, struct q_failure *why)
 {
-    return replace_file(store->fd, EXPECTED_NAME, EXPECTED_NAME ".new", &expected_votes,
-                        sizeof(expected_votes), why);
+    return replace_file(store, EXPECTED_NAME, EXPECTED_NAME ".new", &expected_votes, sizeof(expected_votes),
+                        why);
 }

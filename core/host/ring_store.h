@@ -16,12 +16,14 @@
 #ifndef QUORATE_CORE_HOST_RING_STORE_H
 #define QUORATE_CORE_HOST_RING_STORE_H
 
+#include <limits.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "common/base/err.h"
 
 struct ring_store {
+    char directory[PATH_MAX];
     int fd;      /* the state directory, or -1 */
     int ring_fd; /* the file ringid_<node id>, or -1 until it has been loaded or saved */
     char ring_name[32];

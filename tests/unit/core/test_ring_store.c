@@ -197,3 +197,19 @@ TEST(saving_recreates_a_deleted_file)
     assert_int_equal(seq, 8);
     ring_store_close(&store);
 }
+
+TEST(saving_works_after_the_directory_was_replaced)
+{
+    struct ring_store store;
+    uint64_t seq = 0;
+
+    open_store(&store);
+    assert_int_equal(ring_store_save(&store, 4, &why), Q_OK);
+    assert_int_equal(remove_directory(NULL), 0);
+    assert_int_equal(mkdir(directory, 0700), 0);
+    assert_int_equal(ring_store_save_expected(&store, 3, &why), Q_OK);
+    assert_int_equal(ring_store_save(&store, 8, &why), Q_OK);
+    assert_int_equal(read_file("ringid_7", &seq, sizeof(seq)), sizeof(seq));
+    assert_int_equal(seq, 8);
+    ring_store_close(&store);
+}
