@@ -23,8 +23,9 @@ static bool mix_file(uint64_t *hash, const char *path)
     mix(hash, (uint64_t)st.st_size);
     mix(hash, (uint64_t)st.st_mode);
     mix(hash, (uint64_t)st.st_uid << 32 | st.st_gid);
-    mix(hash, (uint64_t)st.st_mtim.tv_sec);
-    mix(hash, (uint64_t)st.st_mtim.tv_nsec);
+    /* A file that is restored from an archive gets its old mtime, and often its old inode number too. */
+    mix(hash, (uint64_t)st.st_ctim.tv_sec);
+    mix(hash, (uint64_t)st.st_ctim.tv_nsec);
     return true;
 }
 

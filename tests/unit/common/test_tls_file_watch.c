@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Tests when credentials must be loaded again because their files have changed. */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -92,4 +93,25 @@ TEST(changes_to_pem_files_are_detected)
         .kind = TLS_SOURCE_PEM,
         .pem = {.cert_file = place.one, .key_file = place.one, .ca_file = place.other}};
     check_all(&place);
+}
+
+/* The arbiter must reload then, or it would not watch the revocations in a restored directory. */
+TEST(file_restored_with_its_inode_and_mtime_is_detected)
+{
+    struct place place;
+    struct stat before, after;
+
+    make(&place, "cert9.db", "key4.db");
+    place.source = (struct tls_credentials_source){.kind = TLS_SOURCE_NSS, .nss = {.dir = place.dir}};
+    tls_file_watch_reset(&place.files, &place.source);
+    assert_int_equal(stat(place.one, &before), 0);
+    do { /* until the file system's clock has ticked */
+        assert_int_equal(
+            utimensat(AT_FDCWD, place.one, (struct timespec[]){before.st_atim, before.st_mtim}, 0), 0);
+        assert_int_equal(stat(place.one, &after), 0);
+    } while (after.st_ctim.tv_sec == before.st_ctim.tv_sec &&
+             after.st_ctim.tv_nsec == before.st_ctim.tv_nsec);
+    assert_false(is_old(&place));
+    assert_true(is_old(&place));
+    drop(&place);
 }
