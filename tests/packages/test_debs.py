@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from packages.system import block, configure_node, install, must
+from packages.system import configure_node, install, must
 
 DEBS = "./build/packages/*/quorate-*.deb ./build/packages/node/quorate_*.deb"
 OURS = "quorate-arbiter quorate-device quorate-core"
@@ -126,9 +126,10 @@ def test_change_to_upstreams_packages_and_back(configured):
     assert_installed("quorate-core", UPSTREAM)
     assert must(dpkg_records) == before
     assert "quorate" not in must("dpkg-divert --list")
-    must(re.sub(r"(?m)^sudo ", "", block("docs/howto/migrate.md", "purge")).replace("apt purge", "apt purge -y"))
+    must("apt-get purge -y '~c'")
     assert not having_status("config-files", UPSTREAM)
     assert_kept()
+    must("test -d /var/lib/corosync; test -d /var/log/corosync")
 
     # The packages' own copies are enough, too.
     must(f"rm -r /etc/corosync/corosync.conf /etc/default/corosync* {KEYS} /etc/systemd/system/*.wants/corosync*")

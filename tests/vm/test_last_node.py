@@ -42,13 +42,9 @@ def migrate_and_purge(arbiter, nodes):
     checksums = "find /etc/corosync/q* -type f | sort | xargs sha256sum"
     for machine, unit, install in [(arbiter, ARBITER, INSTALL_ARBITER), *((n, DEVICE, INSTALL_DEVICE) for n in nodes)]:
         before = machine.must(checksums)
-        copy = f"/var/backups/{unit}-before-quorate.tar"
-        machine.says(install, copy)
-        machine.says(f"stat -c %a {copy}", "^600$")
-        machine.must(PURGE)
-        if machine is arbiter:
-            machine.says(f"{install}; test ! -e {pvecm.ARBITER_DB}", f"tar -xPf {copy}")
-        machine.must(f"tar -xPf {copy}; systemctl restart {unit}; systemctl is-enabled {unit}")
+        machine.must(f"{install}; systemctl start {unit}")
+        machine.says(f"stat -c %a /var/backups/{unit}-before-quorate.tar", "^600$")
+        machine.must(f"{PURGE}; systemctl is-enabled {unit}")
         check(machine.must(checksums) == before, f"{machine.name} has its certificates")
     wait_three_votes(nodes, "after the purge")
 

@@ -27,7 +27,6 @@ def edit_and_reload(nodes, expression):
 def migrate_arbiter(arbiter, guide):
     output = paste(arbiter, guide["sh", "migrate-arbiter"], {APT: "y"}, status=1)
     check("Job for corosync-qnetd.service failed" in output, "ip fails in the sandbox", output)
-    follow(arbiter, guide["sh", "purge"])
     arbiter.must(f"sed -i s/Pre=/Pre=+/ {DROP_IN}; {RESTART_ARBITER}")
 
 
@@ -36,7 +35,7 @@ def migrate_node(node, guide):
     check("Cluster mycluster" in output, "the block reaches the doctor", output)
     check("is not running. Start it" not in output, "the installation starts the device", output)
     node.says("corosync-qdevice-tool -s --format=json", "weight")
-    paste(node, guide["sh", "purge"], {APT: "y"}, after_su=True)
+    node.must("! dpkg --status corosync-qdevice")
 
 
 def test_migration_guide__leads_to_our_arbiter_and_back(make_machines):

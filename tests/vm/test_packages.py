@@ -8,7 +8,6 @@ import itertools
 import re
 import shutil
 
-from lab.guides import blocks
 from vm import pvecm
 from vm.machines import (
     NODES,
@@ -24,7 +23,6 @@ from vm.machines import (
     wait_three_votes,
 )
 from vm.pvecm import ARBITER_DB
-from vm.terminal import APT, paste
 from vm.trees import PACKAGES, call, say
 
 DEBIANS = {"arbiter.example": ["corosync-qnetd"], "n1": ["corosync", "corosync-qdevice"]}
@@ -86,9 +84,8 @@ def install_ours(machine):
     stopped a moment ago."""
     if machine.name != "n1":
         machine.must("systemctl stop " + " ".join(services(machine)))
-    machine.says("apt-get install -y ./packages/*.deb", "is not running. Start it", "purging Debian's package")
+    machine.says("apt-get install -y --purge ./packages/*.deb", "is not running. Start it", "^Purging configuration")
     check_stopped(machine, "after the installation")
-    paste(machine, blocks("docs/howto/migrate.md")["sh", "purge"], {APT: "y"})
 
 
 def install_debians(machine):
