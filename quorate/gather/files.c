@@ -128,6 +128,29 @@ static void gather_units(struct facts *facts)
                             !starts_at_boot("pacemaker") && !starts_at_boot("pve-cluster");
 }
 
+/* Returns whether the dpkg for which a copy was made still runs. Its process ID follows the first dot. */
+static bool purge_is_running(const char *copy)
+{
+    char line[LINE_SIZE], path[64];
+
+    snprintf(path, sizeof(path), "/proc/%d/comm", atoi(strchr(copy, '.') + 1));
+    return find_line(path, "dpkg", line);
+}
+
+/* Finds the copies that debian/scripts/dpkg-hook has left, because dpkg did not get to run it again. */
+static void gather_purge_copies(struct facts *facts)
+{
+    glob_t found = {0};
+    size_t count = 0;
+
+    (void)glob("{/var/backups,/run}/corosync*-before-purge.*.tar", GLOB_BRACE, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc && count < FACTS_PURGE_COPIES_MAX; i++) {
+        if (!purge_is_running(found.gl_pathv[i]))
+            snprintf(facts->purge_copies[count++], FACTS_TEXT_SIZE, "%s", found.gl_pathv[i]);
+    }
+    globfree(&found);
+}
+
 static void gather_node_files(struct facts *facts)
 {
     const char *key_file = facts->file.value[CONF_KEYFILE];
@@ -137,6 +160,7 @@ static void gather_node_files(struct facts *facts)
     facts->key_is_public =
         stat(key_file[0] != '\0' ? key_file : Q_CONFDIR "/authkey", &st) == 0 && (st.st_mode & S_IROTH) != 0;
     gather_units(facts);
+    gather_purge_copies(facts);
     job_read_record(&facts->change);
     gather_process(facts);
     facts->device_has_process = device_has_process();

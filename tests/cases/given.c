@@ -103,6 +103,7 @@ struct field {
 /* Add a field of facts.h when a case needs it. */
 static const struct field fields[] = {
     FACT(host), FACT(core_is_manual), FACT(key_is_public), FACT(without_real_time), FACT(clock_is_free),
+    FACT(purge_copies[0]), FACT(purge_copies[1]), FACT(file.known),
     FACT(without_locked_memory), FACT(silenced_count), FACT(pacemaker_is_manual),
 
     FACT(core.quorate), FACT(core.quorum), FACT(core.expected_votes), FACT(core.waits_for_all),

@@ -38,7 +38,7 @@ bool check_condition(const struct facts *facts, enum daemon_id daemon,
 check_function check_arbiter_on_node, check_different_arbiters, check_second_arbiter, check_neighbour_absent,
     check_neighbour_disk, check_unequal_tokens, check_node_lists_differ, check_quorum_settings_differ,
     check_short_timeout, check_unproven, check_corosync_boot, check_pacemaker_boot, check_host_name,
-    check_not_examined;
+    check_purge_interrupted, check_not_examined;
 bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t index, struct finding *f);
 /* checks_quorum.c */
 check_function check_two_node_with_device, check_two_node_with_more_nodes, check_corosync, check_no_quorum,

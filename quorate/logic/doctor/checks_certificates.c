@@ -39,7 +39,7 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
     SAY(f->what, "The arbiter's certificates in %s are missing or damaged.", store->directory);
     remedy_add(f, "If you have a backup, run `quorate restore FILE --replace`.");
     if (!facts->arbiter.has_data_dir)
-        remedy_add(f, "Otherwise look for a copy from the migration: ~root/corosync.tar, or else "
+        remedy_add(f, "Otherwise look for the copy from the migration, "
                       "/var/backups/corosync-qnetd-before-quorate.tar. Unpack it with `tar -xPf FILE`, "
                       "restart the arbiter, and repeat any later revocations, which the copy lacks.");
     remedy_add(f, "A new CA would lock out every node: only as a last resort, run "

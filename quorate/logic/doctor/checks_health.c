@@ -262,6 +262,33 @@ bool check_host_name(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* Returns whether the CA or corosync.conf is missing. Without either, the host's role is unknown. */
+static bool lacks_main_files(const struct facts *facts)
+{
+    if (facts->examination.arbiter_store.contents.problem[0] != '\0')
+        return true;
+    return !facts->file.known && (facts_is_node(facts) || !facts_is_arbiter(facts));
+}
+
+bool check_purge_interrupted(const struct facts *facts, struct finding *f)
+{
+    if (facts->purge_copies[0][0] == '\0')
+        return false;
+    if (lacks_main_files(facts))
+        f->severity = SEVERITY_PROBLEM;
+    SAY(f->what, "dpkg was interrupted during a purge, which may have deleted the CA, corosync.conf or a "
+                 "daemon's options.");
+    if (facts_is_arbiter(facts))
+        remedy_add(f,
+                   "If you have replaced the CA since then, delete the arbiter's copy without unpacking it.");
+    remedy_add(f,
+               "To put back what is missing, run `tar -xPf %s --skip-old-files`, and then delete that copy.",
+               words_shell(facts->purge_copies[0]).text);
+    for (size_t i = 1; i < FACTS_PURGE_COPIES_MAX && facts->purge_copies[i][0] != '\0'; i++)
+        remedy_add(f, "Do the same with %s.", facts->purge_copies[i]);
+    return true;
+}
+
 bool check_not_examined(const struct facts *facts, struct finding *f)
 {
     if (!facts->examination.timed_out && !facts->files_timed_out)

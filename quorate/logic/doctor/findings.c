@@ -37,6 +37,7 @@ static const struct check {
     /* The remedy first suggests `quorate leave` if the number of nodes makes the arbiter harmful. */
     bool ends_with_leave;
 } checks[] = {
+    {CHECK_PURGE_INTERRUPTED, "purge_interrupted", check_purge_interrupted, .severity = SEVERITY_WARNING},
     {CHECK_TWO_NODE_WITH_DEVICE, "two_node_with_device", check_two_node_with_device,
      .severity = SEVERITY_PROBLEM},
     {CHECK_TWO_NODE_WITH_MORE_NODES, "two_node_with_more_nodes", check_two_node_with_more_nodes,
@@ -80,7 +81,7 @@ static const struct check {
     {CHECK_ARBITER_ACCESS, "arbiter_access", check_arbiter_access, SEVERITY_WARNING,
      .needs = NEEDS_ARBITER | NEEDS_EXAMINATION},
     {CHECK_ARBITER_STORE, "arbiter_store", check_arbiter_store, SEVERITY_WARNING, .subject = SUBJECT_FILE,
-     .needs = NEEDS_ARBITER | NEEDS_EXAMINATION},
+     .follows = {CHECK_PURGE_INTERRUPTED}, .needs = NEEDS_ARBITER | NEEDS_EXAMINATION},
     {CHECK_ARBITER_DAEMON, "arbiter_daemon", check_arbiter_daemon, SEVERITY_PROBLEM, .needs = NEEDS_ARBITER},
     {CHECK_ARBITER_ETCD, "arbiter_etcd", check_arbiter_etcd, SEVERITY_PROBLEM, .needs = NEEDS_ARBITER},
     {CHECK_CLUSTERS_VANISHED, "clusters_vanished", check_clusters_vanished, SEVERITY_PROBLEM,

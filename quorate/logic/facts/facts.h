@@ -481,6 +481,8 @@ struct examination_facts {
     struct boot_facts boot;
 };
 
+#define FACTS_PURGE_COPIES_MAX 3 /* one for each daemon */
+
 struct history;         /* events.h */
 struct service_history; /* service_history.h */
 
@@ -509,6 +511,8 @@ struct facts {
     bool without_real_time;        /* corosync runs, at an ordinary priority */
     bool without_locked_memory;    /* corosync runs, and its memory may be swapped out */
     bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
+    /* Our packages' archives from purges that dpkg did not finish. "" marks an unused entry. */
+    char purge_copies[FACTS_PURGE_COPIES_MAX][FACTS_TEXT_SIZE];
     struct settings_facts file_settings;
     struct examination_facts examination;
     bool is_thorough; /* the facts are gathered for `quorate doctor` */
