@@ -31,6 +31,27 @@ struct revocation_subject invitation_subject(const struct invitation *one)
         .cluster = one->cluster, .node = one->node, .identity = one->identity, .made_ms = one->created_ms};
 }
 
+static bool digest_ca(const struct certs_ca *ca, char text[INVITATION_CA_SIZE])
+{
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned size;
+
+    return X509_pubkey_digest(certs_ca_certificate(ca), EVP_sha256(), digest, &size) == 1 &&
+           OPENSSL_buf2hexstr_ex(text, INVITATION_CA_SIZE, NULL, digest, size, '\0') == 1;
+}
+
+enum q_err invitation_bind(struct invitation *invitation, const struct certs_ca *ca, struct q_failure *why)
+{
+    return digest_ca(ca, invitation->ca) ? Q_OK : certs_fail_openssl(why, "Cannot hash the CA's public key");
+}
+
+bool invitation_is_for_ca(const struct invitation *invitation, const struct certs_ca *ca)
+{
+    char digest[INVITATION_CA_SIZE];
+
+    return digest_ca(ca, digest) && strcmp(digest, invitation->ca) == 0;
+}
+
 /* The directory is prepared under a temporary name, so that it never appears with the wrong owner. */
 enum q_err invitations_make_parent(struct q_failure *why)
 {
@@ -76,6 +97,7 @@ enum q_err invitation_write(struct certs_directory *directory, const struct invi
     q_json_set_text(&json, "cluster", one->cluster);
     q_json_set_text(&json, "identity", identity);
     q_json_set_text(&json, "node", one->node);
+    q_json_set_text(&json, "ca", one->ca);
     q_json_set_integer(&json, "created", one->created_ms);
     q_json_set_integer(&json, "expires", one->expires_s);
     q_json_set_integer(&json, "used", one->used_s);
@@ -115,6 +137,7 @@ static bool decode(const json_t *json, struct invitation *out)
         (node[0] != '\0' && certs_node_name_problem(node) != NULL))
         return false;
     (void)cluster_identity_parse(identity, strlen(identity), &out->identity);
+    (void)copy(out->ca, sizeof(out->ca), q_json_string(json, "ca"));
     (void)copy(out->ring.addresses, sizeof(out->ring.addresses), q_json_string(json, "ring_addresses"));
     (void)copy(out->ring.key, sizeof(out->ring.key), q_json_string(json, "ring_key"));
     out->is_vouched = json_is_true(json_object_get(json, "vouched"));

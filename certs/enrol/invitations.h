@@ -23,6 +23,8 @@
 #define INVITATIONS_DIR arbiter_path(ARBITER_PATH_INVITATIONS)
 /* The user that the arbiter runs as. */
 #define INVITATIONS_USER "coroqnetd"
+/* A SHA-256 digest in hexadecimal, with its terminating NUL. */
+#define INVITATION_CA_SIZE 65
 
 struct invitation {
     char id[CODE_ID_SIZE];
@@ -34,6 +36,8 @@ struct invitation {
      */
     struct cluster_identity identity;
     char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* empty if any node may use the code */
+    /* The digest of the public key of the CA that the code was made for. Empty if this records a renewal. */
+    char ca[INVITATION_CA_SIZE];
     /* The time of creation, in ms since 1970. For a code it comes from certs_ca_now_ms(). */
     int64_t created_ms;
     /* The code is refused from this time on, in seconds since 1970. */
@@ -52,6 +56,19 @@ void invitation_fini(struct invitation *invitation);
 
 /* Describes the invitation for a revocation check. The result borrows the invitation's strings. */
 struct revocation_subject invitation_subject(const struct invitation *invitation);
+
+/* Binds a new invitation to the signing CA. */
+enum q_err invitation_bind(struct invitation *invitation, const struct certs_ca *ca, struct q_failure *why);
+
+/*
+ * Returns whether the invitation was made for the signing CA. If not, its code must be refused: whoever has
+ * stolen the former CA, for example in a backup, has its unused codes too.
+ *
+ * Deleting the codes when the CA is replaced would not be enough. They are in another directory than the CA,
+ * so a crash could leave them behind. And a CA can be replaced without our tools, as when it is copied to the
+ * other arbiters of a group.
+ */
+bool invitation_is_for_ca(const struct invitation *invitation, const struct certs_ca *ca);
 
 /*
  * Opens and locks the directory of invitations. If it is missing, it is created for the arbiter's user.

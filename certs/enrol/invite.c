@@ -85,7 +85,7 @@ void arbiter_stores_close(struct arbiter_stores *stores)
 enum q_err invite_withdraw(struct certs_directory *directory, const struct revocation *revocation,
                            struct q_failure *why)
 {
-    const char *node = revocation != NULL ? revocation->node : "";
+    const char *node = revocation->node;
     struct invitation *all;
     unsigned unnamed = 0;
     enum q_err err = invitations_read(directory, &all, why);
@@ -100,7 +100,7 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
 
         if (names_none)
             subject.node = node;
-        if (one->used_s != 0 || (revocation != NULL && !revocation_covers(revocation, &subject)))
+        if (one->used_s != 0 || !revocation_covers(revocation, &subject))
             continue;
         unnamed += names_none;
         err = invitation_remove(directory, one, why);
@@ -121,15 +121,17 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
  * Rejects a cluster name that differs only in case from the name in an open invitation. Upstream's arbiter
  * would confuse the two.
  */
-static enum q_err check_spelling(const struct invite_params *params, const struct certs_directory *directory,
+static enum q_err check_spelling(const struct invite_params *params, const struct arbiter_stores *stores,
                                  struct q_failure *why)
 {
     int64_t now_s = time(NULL);
     struct invitation *all;
-    enum q_err err = invitations_read(directory, &all, why);
+    enum q_err err = invitations_read(&stores->invitations, &all, why);
 
     for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
-        if (one->used_s == 0 && one->expires_s > now_s && certs_name_same(one->cluster, params->cluster) &&
+        bool is_open = one->used_s == 0 && one->expires_s > now_s && invitation_is_for_ca(one, stores->ca);
+
+        if (is_open && certs_name_same(one->cluster, params->cluster) &&
             strcmp(one->cluster, params->cluster) != 0)
             err =
                 q_fail(why, Q_ERR_INVALID,
@@ -261,11 +263,13 @@ enum q_err invite_nodes(const struct invite_params *params, struct q_failure *wh
     if (err == Q_OK)
         err = certs_ca_check_case(stores.ca, params->cluster, why);
     if (err == Q_OK)
-        err = check_spelling(params, &stores.invitations, why);
+        err = check_spelling(params, &stores, why);
     if (err == Q_OK)
         err = choose_identity(&stores, params, &one.identity, why);
     if (err == Q_OK)
         err = certs_ca_now_ms(stores.ca, &one.created_ms, why);
+    if (err == Q_OK)
+        err = invitation_bind(&one, stores.ca, why);
     if (err == Q_OK && params->node_count == 0)
         err = invite_one(params, &stores.invitations, one, "", why);
     for (size_t i = 0; err == Q_OK && i < params->node_count; i++)

@@ -55,9 +55,8 @@ enum q_err arbiter_stores_open(const struct certs_place *place, struct arbiter_s
 void arbiter_stores_close(struct arbiter_stores *stores);
 
 /*
- * Withdraws every unused invitation that the revocation covers, or all unused invitations if `revocation` is
- * NULL. Revoking one node also withdraws the cluster's codes that name no node, and says so on standard
- * error.
+ * Withdraws every unused invitation that the revocation covers. Revoking one node also withdraws the
+ * cluster's codes that name no node, and says so on standard error.
  */
 enum q_err invite_withdraw(struct certs_directory *directory, const struct revocation *revocation,
                            struct q_failure *why);

@@ -111,6 +111,9 @@ static enum q_err find_invitation(struct enrol_session *v, const struct certs_di
     if (one->node[0] == '\0' && certs_node_name_problem(node) == NULL)
         memcpy(one->node, node, sizeof(node));
     set_who(v, one->cluster, one->node);
+    if (!invitation_is_for_ca(one, v->ca))
+        return REFUSE(
+            v, "the code was made before the arbiter's CA was replaced: create a new one on the arbiter");
     if (cluster[0] != '\0' && strcmp(cluster, one->cluster) != 0)
         return REFUSE(v, "the code is for cluster \"%s\", the node is in cluster \"%s\"", one->cluster,
                       cluster);

@@ -10,7 +10,6 @@
 #include <openssl/x509v3.h>
 
 #include "certs/enrol/invitations.h"
-#include "certs/enrol/invite.h"
 #include "certs/logic/name.h"
 #include "certs/store/ca.h"
 #include "certs/store/revoked.h"
@@ -112,29 +111,6 @@ static bool daemon_has_user(void)
     return geteuid() != 0 || arbiter_data_dir() != NULL || getpwnam(INVITATIONS_USER) != NULL;
 }
 
-/* Withdraws all unused codes after a new CA was created, since they were made for the previous CA. */
-static enum q_err withdraw_codes(struct q_failure *why)
-{
-    struct certs_directory directory;
-    enum q_err err;
-
-    /* Do not create a missing directory: in a container, /etc/corosync may be the only writable place. */
-    if (access(INVITATIONS_DIR, F_OK) != 0)
-        return Q_OK;
-    err = invitations_open(&directory, why);
-    /*
-     * Ignore a directory that the arbiter's user, which we now are, may not open. Its codes cannot be
-     * redeemed.
-     */
-    if (err == Q_ERR_ACCESS && certs_dropped_root)
-        return Q_OK;
-    if (err != Q_OK)
-        return err;
-    err = invite_withdraw(&directory, NULL, why);
-    certs_directory_close(&directory);
-    return err;
-}
-
 static int initialize(struct qnetd_certutil *call)
 {
     const bool pem = call->common.pem || arbiter_data_dir() != NULL;
@@ -158,8 +134,6 @@ static int initialize(struct qnetd_certutil *call)
     err = certs_ca_create(&place, &params, &why);
     if (err == Q_ERR_ACCESS && geteuid() != 0 && arbiter_data_dir() == NULL)
         return tool_fail_text(TOOL_FAILED, "%s " ARBITER_DATA_ADVICE, why.text);
-    if (err == Q_OK)
-        err = withdraw_codes(&why);
     if (err != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
     printf("QNetd CA certificate is exported as %s/%s\n", place.dir, pem ? CERTS_PEM_CA : CERTS_EXPORTED_CA);
@@ -282,13 +256,13 @@ static int convert(const struct qnetd_certutil *call)
     return TOOL_OK;
 }
 
-/* Lists the invitation codes, unless this user may not read them. */
-static void list_invitations(struct listing *listing)
+/* Lists the invitation codes, unless this user may not read them. Omits the unused codes of former CAs. */
+static void list_invitations(struct listing *listing, const struct certs_ca *ca)
 {
     struct invitation *all = invitations_readable();
 
     for (const struct invitation *one = all; one != NULL; one = one->next) {
-        if (one->code[0] != '\0')
+        if (one->code[0] != '\0' && (one->used_s != 0 || invitation_is_for_ca(one, ca)))
             listing_add_invitation(listing, one);
     }
     invitations_free(all);
@@ -331,7 +305,7 @@ static int list(const struct qnetd_certutil *call)
         listing_begin(&listing, call->common.json);
         listing.revoked = &revoked;
         list_certificates(&listing, ca, issued);
-        list_invitations(&listing);
+        list_invitations(&listing, ca);
         if (!listing_end(&listing))
             err = certs_fail_errno(&why, "Cannot write to", "standard output");
     }

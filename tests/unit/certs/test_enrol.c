@@ -15,6 +15,7 @@
 #include "certs/enrol/serve.h"
 #include "certs/logic/serial.h"
 #include "certs/store/ca.h"
+#include "certs/store/roll_over.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
 #include "common/tls/peer_names.h"
@@ -180,6 +181,7 @@ static void invite(const struct world *w, int64_t expires_s, char code[CODE_SIZE
 
     assert_true(code_new(one.code));
     code_id(one.code, one.id);
+    good(invitation_bind(&one, w->ca, &why));
     good(certs_directory_open(&directory, w->invitations, CERTS_CREATE, NULL, &why));
     good(invitation_write(&directory, &one, &why));
     certs_directory_close(&directory);
@@ -274,6 +276,42 @@ TEST(code_issued_before_a_revocation_is_rejected)
     assert_int_equal(answer.outcome, ASK_GRANTED);
     ask_answer_fini(&answer);
     free(revoked);
+}
+
+TEST(rollover_ends_older_codes_when_it_begins_and_keeps_newer_ones)
+{
+    const struct world *w = *state;
+    const struct certs_ca_params params = {0};
+    char older[CODE_SIZE], newer[CODE_SIZE];
+    struct ask_answer answer;
+
+    invite(w, NOW + 600, older);
+    good(roll_over_begin(w->ca, &params, &why));
+    assert_refused(join(w, older, w->key, "alpha", &answer), &answer, "CA was replaced");
+    invite(w, NOW + 600, newer);
+    good(roll_over_finish(w->ca, &params, &why));
+    good(roll_over_renew(w->ca, &params, &why));
+    assert_refused(join(w, older, w->key, "alpha", &answer), &answer, "CA was replaced");
+    good(join(w, newer, w->key, "alpha", &answer));
+    assert_int_equal(answer.outcome, ASK_GRANTED);
+    ask_answer_fini(&answer);
+}
+
+/* This happens when the store is copied from another arbiter, so none of our commands runs on this one. */
+TEST(code_is_rejected_when_another_store_has_taken_the_place_of_its_own)
+{
+    struct world *w = *state;
+    const struct certs_ca_params params = {0};
+    char *moved = test_path(w->dir, "moved"), code[CODE_SIZE];
+    struct ask_answer answer;
+
+    invite(w, NOW + 600, code);
+    certs_ca_close(w->ca);
+    w->ca = NULL;
+    assert_int_equal(rename(w->store, moved), 0);
+    good(certs_ca_create(&w->place, &params, &why));
+    assert_refused(join(w, code, w->key, "alpha", &answer), &answer, "CA was replaced");
+    free(moved);
 }
 
 /* `quorate doctor` ignores validity dates in case the clocks differ, but must still check the signature. */

@@ -135,6 +135,7 @@ TEST(invitation_is_found_by_its_code_and_loads)
     assert_string_equal(invitation.cluster, "alpha");
     expect_identity(&invitation.identity);
     assert_string_equal(invitation.node, "n1");
+    assert_string_equal(invitation.ca, "5A5A5A5A0123456789ABCDEF0123456789ABCDEF0123456789ABCDEFA5A5A5A5");
     assert_int_equal(invitation.created_ms, 1798600000000);
     assert_int_equal(invitation.expires_s, 1798603600);
     assert_int_equal(invitation.used_s, 1798600060);

@@ -390,7 +390,7 @@ def test_certs_arbiter_made_anew__old_codes_fail_and_nodes_can_join_again(lab):
     """The certificates of a running arbiter are replaced, as after a theft. Codes of the former CA no longer work,
     its certificates are listed as dropped; a node that joins again is on record, and can be revoked within a second."""
     enrolment = Enrolment(lab)
-    first = enrolment.invite(nodes=["n1", "n2"])[0]
+    first, unused = enrolment.invite(nodes=["n1", "n2"])
     enrolment.join(enrolment.nodes[0], first)
     before = len(enrolment.arbiter.log)
     run(enrolment.arbiter.host, "/usr/bin/rm", "-r", "/etc/corosync/qnetd/nssdb")
@@ -400,7 +400,7 @@ def test_certs_arbiter_made_anew__old_codes_fail_and_nodes_can_join_again(lab):
         lambda: "new connections use the credentials just loaded" in enrolment.arbiter.log[before:],
         20,
     )
-    assert len(_invitations(enrolment)) == 1, "codes of the former CA, but for the used one"
+    enrolment.refused(enrolment.nodes[1], unused, "before the arbiter's CA was replaced")
     for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
         enrolment.join(host, code, "--replace")
     enrolment.start_cluster()
@@ -410,6 +410,7 @@ def test_certs_arbiter_made_anew__old_codes_fail_and_nodes_can_join_again(lab):
         ("cluster", "n2"),
         ("dropped", "n1"),
     ], "certificates on record"
+    assert [one["state"] for one in listed if one["role"] == "invitation"] == ["used"] * 3, "the listed codes"
     quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "n1")
     wait_for("the node to be gone", lambda: enrolment.arbiter.nodes_connected(enrolment.name) == [2], 10)
 

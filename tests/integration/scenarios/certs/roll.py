@@ -89,13 +89,12 @@ def test_certs_roll_over__change_of_ca_costs_no_vote(lab):
     cluster, start = enrolment.hands.cluster, now_ns()
 
     arbiter.done("--renew")
-    unused = enrolment.invite(nodes=["n2"])[0]
     arbiter.done("--roll-over", "begin")
     arbiter.refused("--renew", words=["--roll-over finish"])
     enrolment.hands.device(first, "ours", "--renew", "--host", enrolment.arbiter.address)
     arbiter.refused("--roll-over", "finish", words=["n2", "g1", "would be locked out"], not_words=["n1"])
     doctor.wait_finding(enrolment.arbiter, "rollover", "--roll-over finish")
-    enrolment.join(second, unused)  # an older code is as good as --renew
+    enrolment.join(second, enrolment.invite(nodes=["n2"])[0])  # a new code is as good as --renew
     arbiter.trust_by_hand(guest)
     arbiter.refused("--roll-over", "finish", words=["g1"], not_words=["n1", "n2"])
     assert _issuers(enrolment.hands) == {
