@@ -217,6 +217,7 @@ def test_refused_ca_is_explained_and_can_be_replaced(kind):
     assert reason in found["node_store"]
     assert "damaged" not in str(found)
 
+    run(ARBITER_TOOL, "--roll-over", "finish", "--force")
     run(ARBITER_TOOL, "--roll-over", "begin")
     run(ARBITER_TOOL, "--roll-over", "finish", "--force")
     with arbiter(OURS):

@@ -151,27 +151,33 @@ def in_turn(nodes: Sequence[Node], *words: str, votes: int, codes: Sequence[str]
     wait_idle(nodes)
 
 
-def _add_units(node: Node, flavour: str) -> None:
+def add_unit(node: Node | Arbiter, daemon: str, flavour: str = "ours") -> None:
+    """Give the host a systemctl, and a unit for this daemon. Call it once for a host."""
     units = root(node, "/run/systemd/system")
     units.mkdir(parents=True, exist_ok=True)
-    (units / "corosync-qdevice.service").write_text(
-        f"[Service]\nExecStart='{program('corosync-qdevice', flavour)}' -f\n"
-    )
-    (units / "corosync.service").write_text("[Service]\n")
+    (units / f"{daemon}.service").write_text(f"[Service]\nExecStart='{program(daemon, flavour)}' -f\n")
     run(node.host, "/usr/bin/mount", "-t", "tmpfs", "none", "/lib/systemd/system")
     run(node.host, "/usr/bin/mount", "-t", "tmpfs", "none", "/etc/systemd/system")
     run(node.host, "/usr/bin/mount", "--bind", _SYSTEMCTL, "/usr/bin/systemctl")
+
+
+def _add_units(node: Node, flavour: str) -> None:
+    add_unit(node, "corosync-qdevice", flavour)
+    root(node, "/run/systemd/system/corosync.service").write_text("[Service]\n")
     check(systemctl(node, "enable", "corosync"), "corosync is enabled")
 
 
 class Site:
-    """A running arbiter, and a running cluster that knows nothing of it. Only the first `listed` nodes are in it."""
+    """A running arbiter, and a running cluster that knows nothing of it. Only the first `listed` nodes are in it.
+    A second site in the same lab shares the first one's arbiter."""
 
     def __init__(
         self, lab: Lab, nodes: int = 2, listed: int | None = None, proxmox: bool = False, **config: Any
     ) -> None:
-        self.arbiter = lab.arbiter(start=False)
-        self.reinstall_arbiter()
+        self.arbiter = lab.the_arbiter
+        if not self.arbiter:
+            self.arbiter = lab.arbiter(start=False)
+            self.reinstall_arbiter()
         if proxmox:
             config["totem"] = {"config_version": 7}
         elif nodes == 2:
@@ -199,7 +205,7 @@ class Site:
     def invite(self, nodes: Sequence[Node] | None = None, arbiter: Arbiter | None = None) -> list[str]:
         """A code for each node."""
         arbiter, names = arbiter or self.arbiter, [f"n{node.id}" for node in nodes or self.nodes]
-        result = quorate(arbiter, "invite", "alpha", *names, f"--host={arbiter.address}")
+        result = quorate(arbiter, "invite", self.cluster.config.name, *names, f"--host={arbiter.address}")
         lines = _LINE.findall(result.out)
         wanted = [(name, shlex.join(["join", arbiter.address])) for name in names]
         check_equal([line[:2] for line in lines], wanted, f"one line for each node: {result}")
