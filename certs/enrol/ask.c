@@ -82,13 +82,14 @@ static enum q_err explain(const char *host, uint16_t port, enum q_err err, const
     if (has_answered && (err == Q_ERR_AGAIN || err == Q_ERR_CLOSED))
         return q_fail(why, err,
                       "%s, port %u, began to answer, but did not finish. The line may be slow, or may lose "
-                      "large packets. Check its MTU, and the arbiter's log.",
+                      "large packets. Or the arbiter is overloaded. Check the line's MTU, and the arbiter's "
+                      "load and log.",
                       host, port);
     if (err == Q_ERR_AGAIN)
         return q_fail(
             why, err,
             "%s, port %u, accepts the connection, but does not answer. The line may be slow, or may "
-            "lose large packets (check its MTU). Or the arbiter hangs, or is upstream's "
+            "lose large packets (check its MTU). Or the arbiter is overloaded, hangs, or is upstream's "
             "corosync-qnetd, which has no enrolment.",
             host, port);
     if (err == Q_ERR_CLOSED)

@@ -62,13 +62,14 @@ static enum q_err silent(struct connect_test *p)
         p->result->obstacle = OBSTACLE_NETWORK;
         return q_fail(p->why, Q_ERR_AGAIN,
                       "%s, port %u, began to answer, but then fell silent. The line may be slow, or may lose "
-                      "large packets. Check its MTU, and the arbiter's log.",
+                      "large packets. Or the arbiter is overloaded. Check the line's MTU, and the arbiter's "
+                      "load and log.",
                       p->params->host, p->params->port);
     }
     p->result->obstacle = OBSTACLE_PORT;
     return q_fail(p->why, Q_ERR_AGAIN,
                   "%s, port %u, accepts the connection but does not answer: it is not corosync-qnetd, it "
-                  "hangs, or the line is slow.",
+                  "is overloaded or hangs, or the line is slow.",
                   p->params->host, p->params->port);
 }
 
