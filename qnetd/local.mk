@@ -11,7 +11,6 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/agreement.c \
 	qnetd/logic/arbiter.c \
 	qnetd/logic/arrival.c \
-	qnetd/logic/clusters.c \
 	qnetd/logic/confirm_off.c \
 	qnetd/logic/delivery.c \
 	qnetd/logic/durable.c \
@@ -27,6 +26,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/presence.c \
 	qnetd/logic/ranking.c \
 	qnetd/logic/record.c \
+	qnetd/logic/registry.c \
 	qnetd/logic/report.c \
 	qnetd/logic/services.c \
 	qnetd/logic/session.c \

@@ -42,7 +42,7 @@ struct arbiter *arbiter_new(const struct arbiter_settings *settings, uint64_t no
 static void free_contents(struct arbiter *arbiter)
 {
     /* Free the clusters first: removing their deadlines from the heap touches the sessions' deadlines. */
-    clusters_free_all(arbiter);
+    registry_free_all(arbiter);
     for (size_t i = 0; i < arbiter->session_capacity; i++) {
         if (arbiter->sessions[i] == NULL)
             continue;
@@ -120,14 +120,14 @@ static void restore_cluster(struct arbiter *a, struct cluster *cluster, const st
 
 static void restore(struct arbiter *a, const struct grant_record *record)
 {
-    struct cluster *cluster = clusters_find(a, record->name);
+    struct cluster *cluster = registry_find(a, record->name);
 
     if (!a->settings.strict)
         return;
     if (cluster == NULL)
-        cluster = clusters_add(a, record->name);
+        cluster = registry_add(a, record->name);
     restore_cluster(a, cluster, record);
-    clusters_collect(a, cluster);
+    registry_collect(a, cluster);
 }
 
 static void on_restored(struct arbiter *a, bool complete)
@@ -140,7 +140,7 @@ static void on_restored(struct arbiter *a, bool complete)
 /* Starts to serve a cluster in a group. This is like a restart, for this cluster alone. */
 static void take_over(struct arbiter *a, struct wire_bytes name, const struct grant_record *record)
 {
-    struct cluster *cluster = clusters_add(a, name);
+    struct cluster *cluster = registry_add(a, name);
 
     cluster->since_ms = a->now_ms;
     cluster->restored_complete = record != NULL && !record->incomplete;
@@ -159,9 +159,9 @@ static void on_acquire_done(struct arbiter *a, const struct arbiter_event *event
     if (event->u.acquire_done.ours)
         take_over(a, name, event->u.acquire_done.record);
     init_on_acquire_done(a, name, event->u.acquire_done.ours);
-    cluster = clusters_find(a, name);
+    cluster = registry_find(a, name);
     if (cluster != NULL)
-        clusters_collect(a, cluster);
+        registry_collect(a, cluster);
 }
 
 /* ---- the step ---- */
@@ -215,7 +215,7 @@ static void on_connected(struct arbiter *a, const struct arbiter_event *event)
 
 static void on_persisted(struct arbiter *a, const struct arbiter_event *event)
 {
-    struct cluster *cluster = clusters_find_id(a, event->u.persisted.cluster_id);
+    struct cluster *cluster = registry_find_id(a, event->u.persisted.cluster_id);
 
     if (cluster != NULL)
         delivery_on_persisted(a, cluster, event->u.persisted.generation, event->u.persisted.result);
@@ -223,7 +223,7 @@ static void on_persisted(struct arbiter *a, const struct arbiter_event *event)
 
 static void on_saved(struct arbiter *a, const struct arbiter_event *event)
 {
-    struct cluster *cluster = clusters_find_id(a, event->u.persisted.cluster_id);
+    struct cluster *cluster = registry_find_id(a, event->u.persisted.cluster_id);
 
     if (cluster == NULL || event->u.persisted.generation != cluster->durable.generation)
         return;
@@ -234,20 +234,20 @@ static void on_saved(struct arbiter *a, const struct arbiter_event *event)
 enum arbiter_node_off arbiter_check_node_off(const struct arbiter *arbiter, struct wire_bytes name,
                                              uint32_t node_id)
 {
-    const struct cluster *cluster = clusters_find(arbiter, name);
+    const struct cluster *cluster = registry_find(arbiter, name);
 
     return cluster != NULL ? confirm_off_check(cluster, node_id) : ARBITER_NODE_OFF_NO_GRANT;
 }
 
 static void on_node_off(struct arbiter *a, struct wire_bytes name, uint32_t node_id)
 {
-    struct cluster *cluster = clusters_find(a, name);
+    struct cluster *cluster = registry_find(a, name);
 
     if (arbiter_check_node_off(a, name, node_id) != ARBITER_NODE_OFF_ACCEPTED)
         return;
     confirm_off_apply(a, cluster, node_id);
     delivery_evaluate(a, cluster);
-    clusters_collect(a, cluster);
+    registry_collect(a, cluster);
 }
 
 static void on_session_event(struct arbiter *a, const struct arbiter_event *event)
@@ -401,14 +401,14 @@ const struct cluster *arbiter_next_cluster(const struct cluster *cluster)
 
 const struct cluster *arbiter_find_cluster(const struct arbiter *arbiter, struct wire_bytes name)
 {
-    const struct cluster *cluster = clusters_find(arbiter, name);
+    const struct cluster *cluster = registry_find(arbiter, name);
 
     return cluster != NULL && !cluster_is_idle(cluster) ? cluster : NULL;
 }
 
 const struct agreement *arbiter_find_agreement(const struct arbiter *arbiter, struct wire_bytes name)
 {
-    const struct cluster *cluster = clusters_find(arbiter, name);
+    const struct cluster *cluster = registry_find(arbiter, name);
 
     return cluster != NULL ? &cluster->agreement : NULL;
 }
@@ -432,7 +432,7 @@ uint64_t arbiter_node_connection(const struct arbiter *arbiter, uint64_t conn, u
     const struct member *member = NULL;
 
     if (session != NULL && session->name != NULL)
-        cluster = clusters_find(arbiter, (struct wire_bytes){session->name, session->name_size});
+        cluster = registry_find(arbiter, (struct wire_bytes){session->name, session->name_size});
     if (cluster != NULL)
         member = cluster_find_member(cluster, node_id);
     return member != NULL ? member->conn : 0;

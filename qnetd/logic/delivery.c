@@ -789,7 +789,7 @@ void delivery_on_deadline(struct arbiter *a, struct cluster *cluster)
     end_withdrawals(a, cluster);
     if (drop_expired_grants(a, cluster) && cluster->connected_count == 0) {
         conclude(a, cluster);
-        clusters_collect(a, cluster);
+        registry_collect(a, cluster);
         return;
     }
     if (cluster->phase == CLUSTER_PERSISTING && a->now_ms >= cluster->record.retry_ms)

@@ -157,7 +157,7 @@ static void note_taken(struct arbiter *a, struct session *session, const struct 
 static void replace_former_connection(struct arbiter *a, struct session *session,
                                       const struct wire_message *message)
 {
-    struct cluster *cluster = clusters_find(a, (struct wire_bytes){session->name, session->name_size});
+    struct cluster *cluster = registry_find(a, (struct wire_bytes){session->name, session->name_size});
     struct member *member = cluster != NULL ? cluster_find_member(cluster, message->u.init.node_id) : NULL;
     bool same = member != NULL && member->conn != 0 && member->has_instance &&
                 (message->present & WIRE_HAS_INSTANCE) != 0 && member->instance == message->u.init.instance;
@@ -195,7 +195,7 @@ static struct cluster *open_cluster(struct arbiter *a, struct session *session)
                    *count);
         return NULL;
     }
-    cluster = clusters_add(a, (struct wire_bytes){session->name, session->name_size});
+    cluster = registry_add(a, (struct wire_bytes){session->name, session->name_size});
     if (!session->cert_verified) {
         cluster->origin_count = count;
         ++*count;
@@ -316,14 +316,14 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
     enum wire_error error;
     struct member *member;
 
-    cluster = clusters_find(a, name);
+    cluster = registry_find(a, name);
     if (is_taken(session, cluster)) {
         note_taken(a, session, cluster);
         cluster->namesake_ms = a->now_ms;
         return WIRE_ERROR_NAME_TAKEN;
     }
     replace_former_connection(a, session, message);
-    cluster = clusters_find(a, name);
+    cluster = registry_find(a, name);
     error = cluster != NULL ? check_cluster(cluster, init) : WIRE_ERROR_NONE;
     if (error == WIRE_ERROR_DUPLICATE_NODE_ID)
         presence_on_duplicate(a, cluster, init->node_id, session->peer);

@@ -174,14 +174,14 @@ void report_on_heuristics(struct arbiter *a, struct session *session, const stru
 void report_on_ask(struct arbiter *a, struct session *session, const struct wire_message *message);
 void report_on_set_option(struct arbiter *a, struct session *session, const struct wire_message *message);
 
-/* ---- clusters.c: the registry ---- */
+/* ---- registry.c: the clusters and their members ---- */
 
-struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name);
-struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id);
-struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name);
+struct cluster *registry_find(const struct arbiter *a, struct wire_bytes name);
+struct cluster *registry_find_id(const struct arbiter *a, uint64_t id);
+struct cluster *registry_add(struct arbiter *a, struct wire_bytes name);
 /* If the cluster is idle, removes its grant record, and frees it unless it has an agreement to remember. */
-void clusters_collect(struct arbiter *a, struct cluster *cluster);
-void clusters_free_all(struct arbiter *a);
+void registry_collect(struct arbiter *a, struct cluster *cluster);
+void registry_free_all(struct arbiter *a);
 
 /* Returns the member of that id, and adds it if there is none. */
 struct member *cluster_add_member(struct cluster *cluster, uint32_t node_id);

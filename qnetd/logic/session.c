@@ -211,7 +211,7 @@ static void leave_cluster(struct arbiter *a, struct session *session, enum arbit
     delivery_on_departure(a, cluster, session->member, how);
     session->member = NULL;
     delivery_evaluate(a, cluster);
-    clusters_collect(a, cluster);
+    registry_collect(a, cluster);
 }
 
 void session_end(struct arbiter *a, struct session *session, enum arbiter_disconnect how)

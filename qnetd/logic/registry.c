@@ -31,7 +31,7 @@ static int compare_identifiers(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name)
+struct cluster *registry_find(const struct arbiter *a, struct wire_bytes name)
 {
     struct cluster key = {.name = name};
     struct cluster **found = tfind(&key, (void *const *)&a->clusters_by_name, compare_names);
@@ -39,7 +39,7 @@ struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name)
     return found != NULL ? *found : NULL;
 }
 
-struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id)
+struct cluster *registry_find_id(const struct arbiter *a, uint64_t id)
 {
     struct cluster key = {.id = id};
     struct cluster **found = tfind(&key, (void *const *)&a->clusters_by_id, compare_identifiers);
@@ -111,7 +111,7 @@ static struct cluster *cluster_new(struct arbiter *a, struct wire_bytes name)
     return cluster;
 }
 
-struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name)
+struct cluster *registry_add(struct arbiter *a, struct wire_bytes name)
 {
     struct cluster *cluster = cluster_new(a, name);
 
@@ -166,7 +166,7 @@ static bool is_remembered(const struct arbiter *a, const struct cluster *cluster
                                    cluster->durable.generation > 0 || cluster->seen[0].id != 0);
 }
 
-void clusters_collect(struct arbiter *a, struct cluster *cluster)
+void registry_collect(struct arbiter *a, struct cluster *cluster)
 {
     if (!cluster_is_idle(cluster))
         return;
@@ -183,7 +183,7 @@ void clusters_collect(struct arbiter *a, struct cluster *cluster)
     cluster_free(cluster);
 }
 
-void clusters_free_all(struct arbiter *a)
+void registry_free_all(struct arbiter *a)
 {
     while (a->first_cluster != NULL) {
         struct cluster *cluster = a->first_cluster;
