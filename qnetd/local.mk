@@ -11,6 +11,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/agreement.c \
 	qnetd/logic/arbiter.c \
 	qnetd/logic/arrival.c \
+	qnetd/logic/cluster.c \
 	qnetd/logic/confirm_off.c \
 	qnetd/logic/delivery.c \
 	qnetd/logic/durable.c \

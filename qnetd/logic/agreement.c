@@ -31,19 +31,10 @@
 /* How long ACKs wait for a longer ordinary lease to reach the disk. A broken disk must not stop the vote. */
 #define SAVE_TIMEOUT_MS 1000
 
-static bool has_stored(const struct member *member, uint64_t id)
-{
-    return member->conn != 0 && member->has_state && id != 0 && member->state.stored.id == id;
-}
-
-bool member_has_agreement(const struct cluster *cluster, const struct member *member)
-{
-    return has_stored(member, cluster->agreement.id) && cluster->agreement.next_id == 0;
-}
-
 bool agreement_is_known(const struct cluster *cluster, const struct member *member)
 {
-    return has_stored(member, cluster->agreement.id) || has_stored(member, cluster->agreement.next_id);
+    return member_has_stored(member, cluster->agreement.id) ||
+           member_has_stored(member, cluster->agreement.next_id);
 }
 
 /* Returns whether the member has agreed to extended leases under an ID that is not in the record. */
@@ -222,7 +213,7 @@ static void add_to_summary(const struct arbiter *a, const struct cluster *cluste
     summary->longest_extended_s = MAX(summary->longest_extended_s, member->grant.extended_s);
     summary->all_have_certificates &= member->tls_cert_verified;
     summary->all_have_agreement &= member_has_agreement(cluster, member);
-    summary->all_have_proposal &= has_stored(member, cluster->proposal.terms.id);
+    summary->all_have_proposal &= member_has_stored(member, cluster->proposal.terms.id);
     summary->all_are_exact &=
         stored->seconds == cluster->agreement.seconds && stored->common_s == stored->seconds;
     summary->all_say_wait &= member->state.stale_waits;

@@ -123,7 +123,7 @@ uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_
     if (!winner->defers || 2 * winner->members.count > cluster->config.count)
         return 0;
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        if (!delivery_is_winner(cluster, m))
+        if (!member_is_winner(cluster, m))
             continue;
         if (!m->has_state)
             return 0;
@@ -169,7 +169,7 @@ uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms)
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!member_is_reporting(cluster, m))
             continue;
-        matters = matters || !delivery_is_winner(cluster, m);
+        matters = matters || !member_is_winner(cluster, m);
         if (m->new_until_ms > now_ms && m->new_until_ms < at_ms)
             at_ms = m->new_until_ms;
     }

@@ -20,6 +20,12 @@
 #include "qnetd/logic/grant_record.h"
 #include "qnetd/logic/verdict.h"
 
+/*
+ * An extended lease begins only when its half has had the vote for this long, and the other half has been
+ * gone for this long or has shut down cleanly.
+ */
+#define EXTENDED_DELAY_MS 10000
+
 /* What a client has reported since its INIT. */
 struct report {
     bool keep_active_partition;
@@ -366,11 +372,22 @@ struct cluster {
     struct deadline deadline; /* the cluster's entry in arbiter.deadlines */
 };
 
+/* ---- the cluster ---- */
+
+/*
+ * Returns a hash of a cluster's name, which is never 0. Unlike the cluster's ID, the hash stays the same when
+ * all nodes leave and return.
+ */
+uint64_t cluster_name_hash(struct wire_bytes name);
+
+/* Returns the member with this node ID, connected or not, or NULL. */
+struct member *cluster_find_member(const struct cluster *cluster, uint32_t node_id);
+
 /* Returns whether no node is connected and no grant is left. The shell's lookups skip such a cluster. */
 bool cluster_is_idle(const struct cluster *cluster);
 
-/* Returns when an expiring grant's ordinary and extended lease have both ended; may be ARBITER_NEVER. */
-uint64_t grant_end_ms(const struct grant *grant);
+/* Returns how many of the configured nodes are confirmed off. */
+uint32_t cluster_count_off(const struct cluster *cluster);
 
 /* Returns whether "stale_node: wait" is in force. */
 bool cluster_refuses_stale(const struct cluster *cluster);
@@ -384,18 +401,38 @@ void cluster_add_current(const struct cluster *cluster, char line[FIELDS_SIZE]);
  */
 uint64_t cluster_refusal_end_ms(const struct cluster *cluster);
 
-/* Returns whether this connected member has stored the cluster's agreement, and no renewal has begun. */
-bool member_has_agreement(const struct cluster *cluster, const struct member *member);
+/* ---- a member and the vote ---- */
 
 /* Returns whether the member takes part in decisions: it is connected, and has sent the required lists. */
 bool member_is_reporting(const struct cluster *cluster, const struct member *member);
 
-/*
- * Returns a hash of a cluster's name, which is never 0. Unlike the cluster's ID, the hash stays the same when
- * all nodes leave and return.
- */
-uint64_t cluster_name_hash(struct wire_bytes name);
+/* Returns whether this member reports what the winning partition reports. */
+bool member_is_winner(const struct cluster *cluster, const struct member *member);
 
-struct member *cluster_find_member(const struct cluster *cluster, uint32_t node_id);
+/* Returns whether the member was sent this vote for its present ring, and is not owed a new verdict. */
+bool member_has_verdict(const struct member *member, enum wire_vote vote);
+
+/* Returns whether this member is among the winners and has not been told ACK yet. */
+bool member_awaits_ack(const struct cluster *cluster, const struct member *member);
+
+/* Returns whether the member is connected, and has not yet confirmed the NACK that it was sent last. */
+bool member_owes_confirmation(const struct member *member);
+
+/* Returns when an unconfirmed NACK makes the arbiter close this member's connection, or ARBITER_NEVER. */
+uint64_t member_confirmation_deadline_ms(const struct member *member);
+
+/* ---- a member and its leases ---- */
+
+/* Returns whether the member is connected, and has stored the agreement with this ID. False for the ID 0. */
+bool member_has_stored(const struct member *member, uint64_t id);
+
+/* Returns whether this connected member has stored the cluster's agreement, and no renewal has begun. */
+bool member_has_agreement(const struct cluster *cluster, const struct member *member);
+
+/* Returns the length of the extended lease that the member holds for its present ring, or 0. */
+uint32_t member_running_extended_s(const struct member *member);
+
+/* Returns when an expiring grant's ordinary and extended lease have both ended; may be ARBITER_NEVER. */
+uint64_t grant_end_ms(const struct grant *grant);
 
 #endif

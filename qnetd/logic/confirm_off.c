@@ -63,12 +63,3 @@ struct wire_numbers confirm_off_on_message(struct arbiter *a, struct cluster *cl
     delivery_evaluate(a, cluster);
     return running;
 }
-
-uint32_t cluster_count_off(const struct cluster *cluster)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < cluster->confirmed_off.count; i++)
-        count += node_set_has(&cluster->config, cluster->confirmed_off.ids[i]);
-    return count;
-}

@@ -40,51 +40,6 @@ static uint32_t longest_heartbeat_ms(const struct cluster *cluster)
     return longest;
 }
 
-/* ---- which side a node is on ---- */
-
-static bool in_winning_partition(const struct cluster *cluster, const struct member *member)
-{
-    return node_set_has(&cluster->winner, member->node_id) &&
-           wire_ring_id_equal(member->reported.ring, cluster->winner_ring) &&
-           node_set_equal(&member->reported.membership, &cluster->winner);
-}
-
-bool delivery_is_winner(const struct cluster *cluster, const struct member *member)
-{
-    return member_is_reporting(cluster, member) && in_winning_partition(cluster, member);
-}
-
-static bool owes_confirmation(const struct member *member)
-{
-    return member->conn != 0 && member->vote.unconfirmed && member->vote.verdict == WIRE_VOTE_NACK;
-}
-
-/*
- * Returns whether this member may still be quorate outside the winning partition. A node that was sent NACK
- * counts until it has confirmed, even if it never had our vote: until then its votequorum may still show the
- * answer for the previous, larger membership.
- */
-static bool conflicts(const struct cluster *cluster, const struct member *member)
-{
-    if (member->grant.state == GRANT_NONE && !owes_confirmation(member) && !member->vote.withdrawing)
-        return false;
-    if (!node_set_has(&cluster->winner, member->node_id))
-        return true;
-    /* The winners list this node. It conflicts only if it reports another ring or membership itself. */
-    return member_is_reporting(cluster, member) && !in_winning_partition(cluster, member);
-}
-
-static bool has_verdict(const struct member *member, enum wire_vote vote)
-{
-    return member->vote.verdict == vote && !member->vote.is_due &&
-           wire_ring_id_equal(member->vote.ring, member->reported.ring);
-}
-
-bool delivery_is_due(const struct cluster *cluster, const struct member *member)
-{
-    return delivery_is_winner(cluster, member) && !has_verdict(member, WIRE_VOTE_ACK);
-}
-
 /* ---- sending ---- */
 
 /* Hashes the reason and the end of the wait for an absent node. NACKs are repeated when this changes. */
@@ -135,8 +90,8 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
 static void send_nacks(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next)
-        if (member_is_reporting(cluster, m) && !in_winning_partition(cluster, m) &&
-            (!has_verdict(m, WIRE_VOTE_NACK) || m->vote.wait_digest != wait_digest(cluster)))
+        if (member_is_reporting(cluster, m) && !member_is_winner(cluster, m) &&
+            (!member_has_verdict(m, WIRE_VOTE_NACK) || m->vote.wait_digest != wait_digest(cluster)))
             send_verdict(a, cluster, m, WIRE_VOTE_NACK);
 }
 
@@ -186,7 +141,7 @@ static void conclude(struct arbiter *a, struct cluster *cluster)
 {
     extended_plan(a, cluster);
     for (struct member *m = cluster->members; m != NULL && cluster->phase == CLUSTER_SETTLED; m = m->next)
-        if (delivery_is_winner(cluster, m) && has_verdict(m, WIRE_VOTE_ACK) && needs_update(cluster, m))
+        if (member_is_winner(cluster, m) && member_has_verdict(m, WIRE_VOTE_ACK) && needs_update(cluster, m))
             send_verdict(a, cluster, m, WIRE_VOTE_ACK);
     agreement_negotiate(a, cluster);
     stale_follow_winner(a, cluster);
@@ -230,7 +185,7 @@ static void release(struct arbiter *a, struct cluster *cluster)
     }
     extended_plan(a, cluster);
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
-        if (!delivery_is_due(cluster, m))
+        if (!member_awaits_ack(cluster, m))
             continue;
         extended_on_grant(a, cluster, m);
         send_verdict(a, cluster, m, WIRE_VOTE_ACK);
@@ -297,6 +252,21 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
 }
 
 /* ---- waiting for losers ---- */
+
+/*
+ * Returns whether this member may still be quorate outside the winning partition. A node that was sent NACK
+ * counts until it has confirmed, even if it never had our vote: until then its votequorum may still show the
+ * answer for the previous, larger membership.
+ */
+static bool conflicts(const struct cluster *cluster, const struct member *member)
+{
+    if (member->grant.state == GRANT_NONE && !member_owes_confirmation(member) && !member->vote.withdrawing)
+        return false;
+    if (!node_set_has(&cluster->winner, member->node_id))
+        return true;
+    /* The winners list this node. It conflicts only if it reports another ring or membership itself. */
+    return member_is_reporting(cluster, member) && !member_is_winner(cluster, member);
+}
 
 struct blockers {
     uint64_t until_ms;    /* when the wait ends at the latest; ARBITER_NEVER if unknown */
@@ -648,7 +618,7 @@ void delivery_on_lost_quorum(struct arbiter *a, struct session *session)
     uint32_t longest_ms = 0;
 
     if (cluster->phase != CLUSTER_WAITING || cluster->warning[0] != '\0' ||
-        !delivery_is_due(cluster, session->member))
+        !member_awaits_ack(cluster, session->member))
         return;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (m->grant.state == GRANT_EXPIRING && m->grant.lease_ms > longest_ms)
@@ -686,13 +656,6 @@ void delivery_on_relapse(struct arbiter *a, struct session *session)
     session->member->vote.relapsed = true;
     session->member->vote.is_due = true;
     delivery_evaluate(a, cluster);
-}
-
-uint64_t delivery_confirmation_deadline_ms(const struct member *member)
-{
-    if (!owes_confirmation(member))
-        return ARBITER_NEVER;
-    return member->vote.sent_ms + member->heartbeat_ms;
 }
 
 /* Works out when the ordinary vote of a member that has just disconnected ends. */

@@ -35,11 +35,6 @@ static bool is_in_half(const struct cluster *cluster, const struct member *membe
            node_set_is_subset(&report->membership, &report->config);
 }
 
-uint32_t extended_running_s(const struct member *member)
-{
-    return node_set_equal(&member->grant.half, &member->reported.membership) ? member->vote.extended_s : 0;
-}
-
 /* ---- counting leases ---- */
 
 /* Sets when the extended lease expires, given that it was last renewed no later than from_ms. */
@@ -291,7 +286,8 @@ void extended_review(struct arbiter *a, struct cluster *cluster)
 
         if (!member_is_reporting(cluster, m) || report->config.count == 0)
             continue;
-        if ((m->claim == WIRE_CLAIM_SOLE_HOLDER || extended_running_s(m) > 0) && is_in_half(cluster, m))
+        if ((m->claim == WIRE_CLAIM_SOLE_HOLDER || member_running_extended_s(m) > 0) &&
+            is_in_half(cluster, m))
             note_unrivalled(cluster, &report->membership);
         if (node_set_is_subset(&report->config, &report->membership))
             end_unlisted(a, cluster, &report->config);
@@ -377,21 +373,21 @@ static uint64_t earliest_begin_ms(const struct cluster *cluster)
 
 static uint32_t wanted_s(const struct arbiter *a, const struct cluster *cluster, const struct member *member)
 {
-    if (!delivery_is_winner(cluster, member) || !is_in_half(cluster, member))
+    if (!member_is_winner(cluster, member) || !is_in_half(cluster, member))
         return 0;
     /*
      * Without an agreement, only a running lease may be renewed. That is safe: an arbiter that had the
      * agreement has recorded this lease, and will count it again when that arbiter returns.
      */
     if (!member_has_agreement(cluster, member))
-        return MIN(extended_running_s(member), member->state.setting_s);
+        return MIN(member_running_extended_s(member), member->state.setting_s);
     /*
      * A new lease must wait until the node has its ACK and EXTENDED_DELAY_MS allows it. The node's old lease
      * must also have ended, because the record has room for only one lease per node.
      */
-    if (extended_running_s(member) == 0 &&
+    if (member_running_extended_s(member) == 0 &&
         (member->grant.extended_s > 0 || a->now_ms < earliest_begin_ms(cluster) ||
-         delivery_is_due(cluster, member)))
+         member_awaits_ack(cluster, member)))
         return 0;
     return MIN(cluster->agreement.seconds, member->state.stored.seconds);
 }
@@ -420,7 +416,7 @@ uint32_t extended_offer_s(const struct member *member)
 {
     uint32_t saved_s = member->grant.saved_s;
 
-    return MIN(member->grant.planned_s, MAX(saved_s, extended_running_s(member)));
+    return MIN(member->grant.planned_s, MAX(saved_s, member_running_extended_s(member)));
 }
 
 void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct member *member,

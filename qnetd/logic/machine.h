@@ -256,12 +256,6 @@ void delivery_finish_step(struct arbiter *a);
  */
 void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how);
-/* Returns when an unconfirmed NACK makes the arbiter close this member's connection, or ARBITER_NEVER. */
-uint64_t delivery_confirmation_deadline_ms(const struct member *member);
-/* Returns whether this member reports what the winning partition reports. */
-bool delivery_is_winner(const struct cluster *cluster, const struct member *member);
-/* Returns whether this member is among the winners and has not been told ACK yet. */
-bool delivery_is_due(const struct cluster *cluster, const struct member *member);
 
 /* ---- grace.c: the startup grace period ---- */
 
@@ -368,16 +362,8 @@ void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node
  */
 struct wire_numbers confirm_off_on_message(struct arbiter *a, struct cluster *cluster,
                                            const struct member *sender, const struct wire_numbers *nodes);
-/* Returns how many of the configured nodes are confirmed off. */
-uint32_t cluster_count_off(const struct cluster *cluster);
 
 /* ---- extended.c: who holds an extended lease ---- */
-
-/*
- * An extended lease begins only when its half has had the vote for this long, and the other half has been
- * gone for this long or has shut down cleanly.
- */
-#define EXTENDED_DELAY_MS 10000
 
 /*
  * Records that an absent node may hold this lease from an earlier arbiter. The lease is assumed to run for
@@ -385,8 +371,6 @@ uint32_t cluster_count_off(const struct cluster *cluster);
  */
 struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
                                 const struct extended_holder *lease);
-/* Returns the length of the extended lease that the member holds for its present ring, or 0. */
-uint32_t extended_running_s(const struct member *member);
 /* Forgets the member's extended lease, since it can no longer hold one. */
 void extended_end(struct member *member);
 /*

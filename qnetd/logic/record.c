@@ -33,7 +33,7 @@ static bool is_holder(const struct cluster *cluster, const struct member *member
 {
     if (member->conn == 0)
         return member->grant.lease_ms > 0; /* 0 if at most an extended lease is left */
-    return member->grant.state != GRANT_NONE || delivery_is_winner(cluster, member);
+    return member->grant.state != GRANT_NONE || member_is_winner(cluster, member);
 }
 
 /* Returns whether the newest record, written or on its way, says all that must be known after a restart. */

@@ -150,11 +150,6 @@ static void unlink_cluster(struct arbiter *a, struct cluster *cluster)
     a->cluster_total--;
 }
 
-bool cluster_is_idle(const struct cluster *cluster)
-{
-    return cluster->connected_count == 0 && cluster->expiring_count == 0;
-}
-
 /*
  * Returns whether an idle cluster must stay in memory. A single arbiter reads durable records only at
  * startup, because the disk may hang later, so it keeps each cluster that has one. With etcd, the record is
@@ -191,15 +186,6 @@ void registry_free_all(struct arbiter *a)
         unlink_cluster(a, cluster);
         cluster_free(cluster);
     }
-}
-
-struct member *cluster_find_member(const struct cluster *cluster, uint32_t node_id)
-{
-    struct member *member = cluster->members;
-
-    while (member != NULL && member->node_id < node_id)
-        member = member->next;
-    return member != NULL && member->node_id == node_id ? member : NULL;
 }
 
 struct member *cluster_add_member(struct cluster *cluster, uint32_t node_id)
@@ -251,30 +237,4 @@ uint64_t cluster_new_number(const struct arbiter *a, struct cluster *cluster)
     const uint64_t parts[] = {a->settings.seed, cluster->id, ++cluster->number_count, a->now_ms};
 
     return hash_bytes(HASH_START, parts, sizeof(parts)) | UINT64_C(1) << 63;
-}
-
-uint64_t grant_end_ms(const struct grant *grant)
-{
-    return grant->extended_until_ms > grant->until_ms ? grant->extended_until_ms : grant->until_ms;
-}
-
-uint64_t cluster_refusal_end_ms(const struct cluster *cluster)
-{
-    const struct member *holder =
-        cluster->waits_for != 0 ? cluster_find_member(cluster, cluster->waits_for) : NULL;
-
-    if (cluster->waits_for_data)
-        return ARBITER_NEVER;
-    return holder != NULL ? grant_end_ms(&holder->grant) : 0;
-}
-
-bool member_is_reporting(const struct cluster *cluster, const struct member *member)
-{
-    return member->conn != 0 && member->reported.has_membership &&
-           (member->reported.has_config || !algorithm_table[cluster->algorithm].needs_config);
-}
-
-uint64_t cluster_name_hash(struct wire_bytes name)
-{
-    return hash_bytes(HASH_START, name.data, name.size) | UINT64_C(1) << 63;
 }

@@ -30,7 +30,7 @@ static const struct algorithm *algorithm_of(const struct session *session)
 static const char *reason_for(const struct cluster *cluster, const struct member *member)
 {
     bool undecided = cluster->phase == CLUSTER_UNSTABLE && !has_current_verdict(member);
-    bool waits = undecided || delivery_is_due(cluster, member);
+    bool waits = undecided || member_awaits_ack(cluster, member);
 
     return waits && cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason;
 }

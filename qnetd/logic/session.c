@@ -59,7 +59,7 @@ static uint64_t deadline_of(const struct arbiter *a, const struct session *sessi
 
     if (a->settings.dpd_enabled)
         at = member->heard_ms + silence_limit_ms(a, member);
-    confirmation = delivery_confirmation_deadline_ms(member);
+    confirmation = member_confirmation_deadline_ms(member);
     return MIN(confirmation, at);
 }
 
@@ -85,7 +85,7 @@ void session_on_deadline(struct arbiter *a, struct session *session)
         return;
     }
     deadline_clear(&a->deadlines, &session->deadline);
-    if (delivery_confirmation_deadline_ms(session->member) <= a->now_ms)
+    if (member_confirmation_deadline_ms(session->member) <= a->now_ms)
         emit_close(a, session, "NACK not confirmed within %u ms", session->member->heartbeat_ms);
     else
         emit_close(a, session, "silent for %llu ms",

@@ -20,11 +20,6 @@
 
 #include "qnetd/logic/machine.h"
 
-bool cluster_refuses_stale(const struct cluster *cluster)
-{
-    return cluster->agreement.stale_waits && !cluster->durable.failed;
-}
-
 /* ---- who is stale ---- */
 
 /*
@@ -43,7 +38,7 @@ static bool reports_current_ring(const struct cluster *cluster, const struct mem
 
 static bool votes_without_arbiter(const struct member *member)
 {
-    return extended_running_s(member) > 0 || member->state.elected || member->state.forced;
+    return member_running_extended_s(member) > 0 || member->state.elected || member->state.forced;
 }
 
 /*
@@ -244,7 +239,7 @@ static void grow(struct cluster *cluster)
 bool stale_is_due(const struct cluster *cluster, const struct member *member)
 {
     return cluster->agreement.freshness.current.count > cluster->winner.count &&
-           delivery_is_winner(cluster, member) && !delivery_is_due(cluster, member) &&
+           member_is_winner(cluster, member) && !member_awaits_ack(cluster, member) &&
            member->heard_ms >= MAX(cluster->granted.since_ms + EXTENDED_DELAY_MS, cluster->steady_from_ms);
 }
 
@@ -264,7 +259,7 @@ static void follow_member(struct arbiter *a, struct cluster *cluster, const stru
         if (stale_is_due(cluster, member) || (is_independent && current->count > cluster->winner.count))
             shrink_to(a, cluster, member);
     } else if (!node_set_overlap(&cluster->winner, current) &&
-               (is_running(member) || !delivery_is_due(cluster, member))) {
+               (is_running(member) || !member_awaits_ack(cluster, member))) {
         displace(a, cluster, member);
     }
 }
@@ -279,7 +274,7 @@ void stale_follow_winner(struct arbiter *a, struct cluster *cluster)
     if (current->count == 0)
         node_set_copy(current, &cluster->config);
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (delivery_is_winner(cluster, m))
+        if (member_is_winner(cluster, m))
             follow_member(a, cluster, m);
 }
 
@@ -295,18 +290,6 @@ void stale_on_confirm_off(struct arbiter *a, struct cluster *cluster, const stru
 }
 
 /* ---- telling the nodes ---- */
-
-void cluster_add_current(const struct cluster *cluster, char line[FIELDS_SIZE])
-{
-    const struct freshness *freshness = &cluster->agreement.freshness;
-
-    if (node_set_is_subset(&cluster->config, &freshness->current))
-        return;
-    if (freshness->since_s != 0)
-        fields_add(line, "since=%u", freshness->since_s);
-    for (uint32_t i = 0; i < freshness->current.count; i++)
-        fields_add_id(line, "current", freshness->current.ids[i]);
-}
 
 void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdict)
 {
