@@ -9,11 +9,14 @@ noinst_LIBRARIES += libqnetd_logic.a
 
 libqnetd_logic_a_SOURCES = \
 	qnetd/logic/agreement.c \
+	qnetd/logic/applicants.c \
 	qnetd/logic/arbiter.c \
 	qnetd/logic/arrival.c \
 	qnetd/logic/cluster.c \
 	qnetd/logic/confirm_off.c \
 	qnetd/logic/delivery.c \
+	qnetd/logic/departure.c \
+	qnetd/logic/dispatch.c \
 	qnetd/logic/durable.c \
 	qnetd/logic/emit.c \
 	qnetd/logic/extended.c \

@@ -176,7 +176,7 @@ static void end_closed_sessions(struct arbiter *a)
         struct session *session = a->doomed;
 
         a->doomed = session->next_doomed;
-        session_end(a, session, ARBITER_GONE_SEND_FAILED);
+        departure_end_session(a, session, ARBITER_GONE_SEND_FAILED);
     }
 }
 
@@ -258,19 +258,19 @@ static void on_session_event(struct arbiter *a, const struct arbiter_event *even
         return;
     switch (event->type) {
     case ARBITER_EV_MESSAGE:
-        session_on_message(a, session, event);
+        dispatch_on_message(a, session, event);
         return;
     case ARBITER_EV_UNDECODABLE:
-        session_on_undecodable(a, session, event->u.message.message);
+        dispatch_on_undecodable(a, session, event->u.message.message);
         return;
     case ARBITER_EV_SKIPPED:
-        session_on_skipped(a, session, event->u.skipped.error);
+        dispatch_on_skipped(a, session, event->u.skipped.error);
         return;
     case ARBITER_EV_TLS_ESTABLISHED:
-        session_on_tls(a, session, event);
+        dispatch_on_tls(a, session, event);
         return;
     case ARBITER_EV_DISCONNECTED:
-        session_end(a, session, event->u.disconnected.how);
+        departure_end_session(a, session, event->u.disconnected.how);
         return;
     case ARBITER_EV_RESTORE:
     case ARBITER_EV_RESTORED:

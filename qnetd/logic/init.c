@@ -163,7 +163,7 @@ static void replace_former_connection(struct arbiter *a, struct session *session
                 (message->present & WIRE_HAS_INSTANCE) != 0 && member->instance == message->u.init.instance;
 
     if (same)
-        session_replace(a, session_find(a, member->conn), "has reconnected");
+        departure_replace_session(a, session_find(a, member->conn), "has reconnected");
 }
 
 /*
@@ -203,53 +203,6 @@ static struct cluster *open_cluster(struct arbiter *a, struct session *session)
     return cluster;
 }
 
-/* ---- applicants: sessions that have proved their cluster's name, or whose INIT is held ---- */
-
-static struct session **applicants_of(struct arbiter *a, const uint8_t *name, size_t size)
-{
-    return &a->applicants[cluster_name_hash((struct wire_bytes){name, size}) % APPLICANT_BUCKETS];
-}
-
-static bool has_name(const struct session *session, const uint8_t *name, size_t size)
-{
-    return session->name_size == size && (size == 0 || memcmp(session->name, name, size) == 0);
-}
-
-void init_add_applicant(struct arbiter *a, struct session *session)
-{
-    struct session **first = applicants_of(a, session->name, session->name_size), **place = first;
-    struct session *oldest = NULL;
-    uint32_t count = 0;
-
-    if (session->is_applicant)
-        return;
-    session->is_applicant = true;
-    while (*place != NULL && (*place)->connected_ms <= session->connected_ms)
-        place = &(*place)->next_applicant;
-    session->next_applicant = *place;
-    *place = session;
-    for (struct session *s = *first; s != NULL; s = s->next_applicant) {
-        if (!s->doomed && has_name(s, session->name, session->name_size) && count++ == 0)
-            oldest = s;
-    }
-    if (count > a->settings.nodes_per_cluster_max)
-        emit_close(a, oldest, "more than %u clients are waiting to join its cluster (max_nodes_per_cluster)",
-                   a->settings.nodes_per_cluster_max);
-}
-
-void init_remove_applicant(struct arbiter *a, struct session *session)
-{
-    struct session **place;
-
-    if (!session->is_applicant)
-        return;
-    place = applicants_of(a, session->name, session->name_size);
-    while (*place != session)
-        place = &(*place)->next_applicant;
-    *place = session->next_applicant;
-    session->is_applicant = false;
-}
-
 /* ---- several arbiters ---- */
 
 struct held_init {
@@ -270,7 +223,7 @@ static enum wire_error hold(struct arbiter *a, struct session *session, const st
     session->held->init = message->u.init;
     session->held->init.supported_messages = (struct wire_bytes){0};
     session->held->init.supported_options = (struct wire_bytes){0};
-    init_add_applicant(a, session);
+    applicants_add(a, session);
     emit_acquire(a, (struct wire_bytes){session->name, session->name_size});
     return WIRE_ERROR_NONE;
 }
@@ -292,7 +245,7 @@ void init_on_acquire_done(struct arbiter *a, struct wire_bytes name, bool ours)
 
     for (struct session *s = *applicants_of(a, name.data, name.size); s != NULL; s = next) {
         next = s->next_applicant;
-        if (s->held == NULL || !has_name(s, name.data, name.size))
+        if (s->held == NULL || !applicant_wants_cluster(s, name.data, name.size))
             continue;
         if (!ours) {
             emit_close(a, s, "another arbiter serves its cluster");

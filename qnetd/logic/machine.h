@@ -123,14 +123,10 @@ void emit_grant(struct arbiter *a, struct cluster *cluster);
 void emit_close(struct arbiter *a, struct session *session, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* ---- session.c: one connection's protocol ---- */
+/* ---- session.c: the table of sessions, and their timeouts ---- */
 
 void session_open(struct arbiter *a, const struct arbiter_event *event);
 struct session *session_find(const struct arbiter *a, uint64_t conn);
-void session_on_message(struct arbiter *a, struct session *session, const struct arbiter_event *event);
-void session_on_undecodable(struct arbiter *a, struct session *session, const struct wire_message *message);
-void session_on_skipped(struct arbiter *a, struct session *session, enum wire_error error);
-void session_on_tls(struct arbiter *a, struct session *session, const struct arbiter_event *event);
 void session_on_deadline(struct arbiter *a, struct session *session);
 /* Returns when the next connection times out for lack of INIT, or ARBITER_NEVER. */
 uint64_t session_init_deadline_ms(const struct arbiter *a);
@@ -141,25 +137,48 @@ void session_expire_uninitialised(struct arbiter *a);
 void session_schedule(struct arbiter *a, struct session *session);
 /* Removes a session from the list of those without INIT, when it joins a cluster or ends. */
 void session_leave_uninitialised(struct arbiter *a, struct session *session);
-/* Closes a member's old session at once, so that the session being handled can take its node ID. */
-void session_replace(struct arbiter *a, struct session *session, const char *why);
+/* Takes a session that is ending out of the table, and cancels its timeout. */
+void session_unregister(struct arbiter *a, struct session *session);
+/* Frees a session that has been unregistered. */
+void session_free(struct session *session);
+
+/* ---- applicants.c: the sessions that wait to join a cluster ---- */
+
+/*
+ * Returns the head of the list that holds this cluster's applicants, oldest first. The list is linked by
+ * next_applicant, and may hold applicants of other clusters too.
+ */
+struct session **applicants_of(struct arbiter *a, const uint8_t *name, size_t size);
+/* Returns whether the session has named this cluster in its PREINIT. */
+bool applicant_wants_cluster(const struct session *session, const uint8_t *name, size_t size);
+/*
+ * Adds the session to the applicants, which are the sessions that wait to join a cluster. Each applicant uses
+ * the memory of a TLS connection. So if a cluster has more than nodes_per_cluster_max applicants, the oldest
+ * is closed. Adding a session again has no effect.
+ */
+void applicants_add(struct arbiter *a, struct session *session);
+/* Removes the session from the applicants, if it is one. */
+void applicants_remove(struct arbiter *a, struct session *session);
+
+/* ---- dispatch.c: which message is allowed when ---- */
+
+void dispatch_on_message(struct arbiter *a, struct session *session, const struct arbiter_event *event);
+void dispatch_on_undecodable(struct arbiter *a, struct session *session, const struct wire_message *message);
+void dispatch_on_skipped(struct arbiter *a, struct session *session, enum wire_error error);
+void dispatch_on_tls(struct arbiter *a, struct session *session, const struct arbiter_event *event);
+
+/* ---- departure.c: the end of a session ---- */
+
 /* Takes the session out of its cluster and frees it. */
-void session_end(struct arbiter *a, struct session *session, enum arbiter_disconnect how);
+void departure_end_session(struct arbiter *a, struct session *session, enum arbiter_disconnect how);
+/* Closes a member's old session at once, so that the session being handled can take its node ID. */
+void departure_replace_session(struct arbiter *a, struct session *session, const char *why);
 
 /* ---- init.c: the INIT message ---- */
 
 void init_on_message(struct arbiter *a, struct session *session, const struct wire_message *message);
 /* Lets the waiting nodes join the cluster, or sends them away, now that its arbiter is known. */
 void init_on_acquire_done(struct arbiter *a, struct wire_bytes name, bool ours);
-/*
- * Adds the session to the applicants, which are the sessions that wait to join a cluster. Each applicant uses
- * the memory of a TLS connection. So if a cluster has more than nodes_per_cluster_max applicants, the oldest
- * is closed. Adding a session again has no effect.
- */
-void init_add_applicant(struct arbiter *a, struct session *session);
-
-/* Removes the session from the applicants, if it is one. */
-void init_remove_applicant(struct arbiter *a, struct session *session);
 
 /* ---- presence.c ---- */
 void presence_announce(struct arbiter *a, struct cluster *cluster);

@@ -27,7 +27,8 @@ from pathlib import Path
 SRC = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("Q_BUILD", SRC / "build")).resolve()
 NOT_RULES = {
-    "qnetd": "arbiter emit grant_record init owner registry report services session verdict",
+    "qnetd": "applicants arbiter departure dispatch emit grant_record init owner registry report"
+    " services session verdict",
     "qdevice": "act agent cause command_line conversation device_config keys link node_keys presence problem rounds"
     " store supervisor timing weight",
 }
