@@ -398,3 +398,21 @@ void agreement_interrupt(struct cluster *cluster)
 {
     cluster->proposal.step = PROPOSAL_NONE;
 }
+
+void agreement_announce(struct arbiter *a, struct cluster *cluster)
+{
+    bool is_current = durable_is_current(cluster);
+
+    for (struct member *m = cluster->members; m != NULL; m = m->next) {
+        bool is_saved = is_current || (m->vote.available_s > 0 && !cluster->durable.failed);
+        uint32_t seconds = is_saved && member_has_agreement(cluster, m) ? cluster->agreement.seconds : 0;
+
+        if (!member_is_reporting(cluster, m) || seconds == m->vote.available_s)
+            continue;
+        m->vote.available_s = seconds;
+        a->reply.type = WIRE_SET_OPTION_REPLY;
+        a->reply.present = WIRE_HAS_EXTENDED;
+        a->reply.u.set_option.extended = (struct wire_extended){.node_id = m->node_id, .seconds = seconds};
+        emit_message(a, session_find(a, m->conn), &a->reply);
+    }
+}

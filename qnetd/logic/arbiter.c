@@ -331,7 +331,7 @@ void arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, st
     a->out = out;
     dispatch(a, event);
     end_closed_sessions(a);
-    delivery_finish_step(a);
+    record_finish_step(a);
     a->out = NULL;
 }
 

@@ -145,9 +145,9 @@ static void conclude(struct arbiter *a, struct cluster *cluster)
             send_verdict(a, cluster, m, WIRE_VOTE_ACK);
     agreement_negotiate(a, cluster);
     stale_follow_winner(a, cluster);
-    durable_update(a, cluster);
+    record_update_durable(a, cluster);
     record_prune(a, cluster);
-    extended_announce(a, cluster);
+    agreement_announce(a, cluster);
     services_announce(a, cluster);
     presence_announce(a, cluster);
     schedule(a, cluster);
@@ -210,17 +210,6 @@ static void begin_persist(struct arbiter *a, struct cluster *cluster)
 {
     record_begin(a, cluster);
     set_phase(cluster, CLUSTER_PERSISTING);
-}
-
-void delivery_finish_step(struct arbiter *a)
-{
-    while (a->persist_first != NULL) {
-        struct cluster *cluster = a->persist_first;
-
-        a->persist_first = cluster->record.next_due;
-        cluster->record.is_due = false;
-        record_emit(a, cluster);
-    }
 }
 
 void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t generation,

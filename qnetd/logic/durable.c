@@ -86,18 +86,19 @@ void durable_add_to(struct cluster *cluster, struct grant_record *record)
     cluster->durable.is_probing = false;
 }
 
-void durable_update(struct arbiter *a, struct cluster *cluster)
+bool durable_needs_write(const struct cluster *cluster, uint64_t now_ms)
+{
+    const struct cluster_durable *durable = &cluster->durable;
+    bool must_wait = durable->in_flight || (durable->failed && now_ms < durable->retry_ms);
+
+    return !must_wait && (!durable_is_current(cluster) || durable->is_probing);
+}
+
+void durable_save(struct arbiter *a, struct cluster *cluster)
 {
     struct cluster_durable *durable = &cluster->durable;
     struct grant_record record = {.name = cluster->name, .identity = cluster->identity};
 
-    if (durable->in_flight || (durable->failed && a->now_ms < durable->retry_ms) ||
-        (durable_is_current(cluster) && !durable->is_probing))
-        return;
-    if (a->settings.shared) {
-        record_refresh(a, cluster);
-        return;
-    }
     durable->generation++;
     durable_add_to(cluster, &record);
     emit_save(a, cluster, &record);

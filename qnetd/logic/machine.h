@@ -267,8 +267,6 @@ void delivery_on_relapse(struct arbiter *a, struct session *session);
 void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t generation,
                            enum arbiter_persist_result result);
 void delivery_on_deadline(struct arbiter *a, struct cluster *cluster);
-/* Emits the PERSIST actions of the step. */
-void delivery_finish_step(struct arbiter *a);
 /*
  * Handles a member that has disconnected. Its grant begins to expire; if it can hold no vote, the member is
  * removed. Call delivery_evaluate() afterwards.
@@ -310,14 +308,15 @@ bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster)
  * because its answer releases the ACKs. Otherwise a reply that says "wait" could be sent after those ACKs.
  */
 void record_begin(struct arbiter *a, struct cluster *cluster);
-/*
- * Requests that the record be rewritten when the step ends. No grant is added, so no ACK waits for the write.
- */
-void record_refresh(struct arbiter *a, struct cluster *cluster);
 /* Refreshes the record if it names a node whose grant has wholly ended. */
 void record_prune(struct arbiter *a, struct cluster *cluster);
-/* Emits the record, at the end of the step. */
-void record_emit(struct arbiter *a, struct cluster *cluster);
+/*
+ * Writes the durable record if that is needed. A single arbiter saves it separately. With etcd it is part of
+ * the grant record, which is then rewritten when the step ends.
+ */
+void record_update_durable(struct arbiter *a, struct cluster *cluster);
+/* Emits the records that were requested during this step. Call it last. */
+void record_finish_step(struct arbiter *a);
 /* Takes the answer to PERSIST. Returns false if that record has been replaced or removed since. */
 bool record_on_persisted(const struct arbiter *a, struct cluster *cluster, uint64_t generation,
                          enum arbiter_persist_result result);
@@ -369,6 +368,8 @@ void agreement_interrupt(struct cluster *cluster);
  * and lists all extended leases.
  */
 bool agreement_is_known(const struct cluster *cluster, const struct member *member);
+/* Tells the devices which extended lease they would be offered, if that has changed. */
+void agreement_announce(struct arbiter *a, struct cluster *cluster);
 
 /* ---- confirm_off.c: the administrator's override ---- */
 
@@ -424,8 +425,6 @@ uint32_t extended_offer_s(const struct member *member);
  */
 void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct member *member,
                      struct wire_message *message);
-/* Tells the devices which extended lease they would be offered, if that has changed. */
-void extended_announce(struct arbiter *a, struct cluster *cluster);
 /*
  * Returns whether the holder's extended lease keeps the vote from `partition`. node_count is the number of
  * configured nodes, or 0 if that is unknown.
@@ -474,8 +473,13 @@ void stale_add_newer(const struct cluster *cluster, struct verdict *verdict);
 
 /* ---- durable.c: what must survive a reboot ---- */
 
-/* Writes the durable record if it has changed, unless a write is under way or has just failed. */
-void durable_update(struct arbiter *a, struct cluster *cluster);
+/*
+ * Returns whether the durable record is to be written now. That is so if it has changed or the disk is to be
+ * tested, unless a write is under way or has just failed.
+ */
+bool durable_needs_write(const struct cluster *cluster, uint64_t now_ms);
+/* Emits the durable record as a SAVE action. Not for arbiters that share etcd. */
+void durable_save(struct arbiter *a, struct cluster *cluster);
 /* Adds the durable part to a record that is about to be emitted. The caller frees record->extended. */
 void durable_add_to(struct cluster *cluster, struct grant_record *record);
 void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok);

@@ -60,7 +60,10 @@ bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster)
     return cluster->record.in_flight && covers(a, cluster);
 }
 
-void record_refresh(struct arbiter *a, struct cluster *cluster)
+/*
+ * Requests that the record be rewritten when the step ends. No grant is added, so no ACK waits for the write.
+ */
+static void record_refresh(struct arbiter *a, struct cluster *cluster)
 {
     if (cluster->record.is_due)
         return;
@@ -105,6 +108,16 @@ void record_prune(struct arbiter *a, struct cluster *cluster)
         record_refresh(a, cluster);
 }
 
+void record_update_durable(struct arbiter *a, struct cluster *cluster)
+{
+    if (!durable_needs_write(cluster, a->now_ms))
+        return;
+    if (a->settings.shared)
+        record_refresh(a, cluster);
+    else
+        durable_save(a, cluster);
+}
+
 /* Updates the record's contents, in memory, to match the verdict in force. */
 static void take_verdict(struct arbiter *a, struct cluster *cluster)
 {
@@ -116,7 +129,8 @@ static void take_verdict(struct arbiter *a, struct cluster *cluster)
     cluster->record.incomplete = a->settings.shared && grace_is_early(a, cluster);
 }
 
-void record_emit(struct arbiter *a, struct cluster *cluster)
+/* Emits the record as a PERSIST action. */
+static void record_emit(struct arbiter *a, struct cluster *cluster)
 {
     struct grant_record record = {.name = cluster->name};
     uint32_t count = cluster->connected_count + cluster->expiring_count;
@@ -141,6 +155,17 @@ void record_emit(struct arbiter *a, struct cluster *cluster)
     cluster->record.emitted_count = record.holder_count;
     free(record.holders);
     free(record.extended);
+}
+
+void record_finish_step(struct arbiter *a)
+{
+    while (a->persist_first != NULL) {
+        struct cluster *cluster = a->persist_first;
+
+        a->persist_first = cluster->record.next_due;
+        cluster->record.is_due = false;
+        record_emit(a, cluster);
+    }
 }
 
 bool record_on_persisted(const struct arbiter *a, struct cluster *cluster, uint64_t generation,
