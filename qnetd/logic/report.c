@@ -326,6 +326,7 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
     const struct wire_set_option *option = &message->u.set_option;
     struct member *member = session->member;
     struct wire_message *reply = &a->reply;
+    struct wire_numbers still_running = {0};
 
     if (wire_has(message, WIRE_TLV_HEARTBEAT_INTERVAL)) {
         if (option->heartbeat_ms < a->settings.heartbeat_ms_min ||
@@ -352,12 +353,14 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
         extended_on_ended(a, session->cluster, member, &option->ended))
         delivery_evaluate(a, session->cluster);
     if ((message->present & WIRE_HAS_OFF) != 0)
-        reply->u.set_option.off = confirm_off_on_message(a, session->cluster, member, &option->off);
+        still_running = confirm_off_on_message(a, session->cluster, member, &option->off);
+    /* Fill in the reply only now, because the calls above build their own messages in a->reply. */
     reply->type = WIRE_SET_OPTION_REPLY;
     reply->seq = message->seq;
     reply->present =
         message->present & (WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) |
                             WIRE_HAS(WIRE_TLV_KEEP_ACTIVE_PARTITION) | WIRE_HAS_OFF);
+    reply->u.set_option.off = still_running;
     reply->u.set_option.heartbeat_ms = member->heartbeat_ms;
     reply->u.set_option.keep_active_partition = member->reported.keep_active_partition;
     emit_message(a, session, reply);
