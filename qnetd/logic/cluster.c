@@ -6,7 +6,7 @@
 #include "qnetd/logic/cluster.h"
 
 #include "common/base/hash.h"
-#include "qnetd/logic/arbiter.h"
+#include "qnetd/logic/contract.h"
 
 /* ---- the cluster ---- */
 

@@ -18,8 +18,8 @@
 
 #include <stdint.h>
 
-#include "qnetd/logic/arbiter.h"
 #include "qnetd/logic/cluster.h"
+#include "qnetd/logic/contract.h"
 
 /*
  * Limits the lease that a device states in INIT, and returns the result. hold_ms and lease_ms together may

@@ -9,8 +9,8 @@
 #ifndef QUORATE_QNETD_LOGIC_MACHINE_H
 #define QUORATE_QNETD_LOGIC_MACHINE_H
 
-#include "qnetd/logic/arbiter.h"
 #include "qnetd/logic/cluster.h"
+#include "qnetd/logic/contract.h"
 
 enum session_state {
     SESSION_CONNECTED, /* PREINIT has not arrived yet */

@@ -4,6 +4,7 @@
  * our device, and for a hostile device that asks for a huge lease.
  */
 #include "common/base/array.h"
+#include "qnetd/logic/arbiter.h"
 #include "qnetd/logic/lease.h"
 #include "tests/unit/support/unit.h"
 

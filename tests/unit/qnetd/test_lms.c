@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "qnetd/logic/machine.h"
 #include "tests/unit/qnetd/split.h"
 #include "tests/unit/support/unit.h"
 
