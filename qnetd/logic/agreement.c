@@ -20,13 +20,21 @@
  * what the other nodes have stored. When the setting changes, the old agreement is valid until step 3, so the
  * proposal covers both the old length and the new one. The nodes learn the exact length afterwards.
  */
+#include "qnetd/logic/agreement.h"
+
 #include <string.h>
 #include <sys/param.h>
 
 #include "common/base/array.h"
 #include "common/base/hash.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/durable.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/extended.h"
 #include "qnetd/logic/lease.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/registry.h"
+#include "qnetd/logic/session.h"
+#include "qnetd/logic/stale.h"
 
 /* How long ACKs wait for a longer ordinary lease to reach the disk. A broken disk must not stop the vote. */
 #define SAVE_TIMEOUT_MS 1000

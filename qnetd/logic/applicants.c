@@ -3,9 +3,12 @@
  * Lists the applicants: the sessions that have proved their cluster's name with a certificate, or whose INIT
  * is held, but that have not joined the cluster yet.
  */
+#include "qnetd/logic/applicants.h"
+
 #include <string.h>
 
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/emit.h"
 
 struct session **applicants_of(struct arbiter *a, const uint8_t *name, size_t size)
 {

@@ -5,7 +5,19 @@
 #include <stdlib.h>
 
 #include "common/base/alloc.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/confirm_off.h"
+#include "qnetd/logic/delivery.h"
+#include "qnetd/logic/departure.h"
+#include "qnetd/logic/dispatch.h"
+#include "qnetd/logic/durable.h"
+#include "qnetd/logic/grace.h"
+#include "qnetd/logic/init.h"
+#include "qnetd/logic/record.h"
+#include "qnetd/logic/registry.h"
+#include "qnetd/logic/session.h"
+#include "qnetd/logic/state.h"
+#include "qnetd/logic/verdict.h"
 
 void arbiter_settings_default(struct arbiter_settings *settings)
 {

@@ -13,9 +13,11 @@
  * held the vote, and otherwise waits before it is granted the vote. None of this affects safety, and the wait
  * runs concurrently with the waits for leases.
  */
+#include "qnetd/logic/arrival.h"
+
 #include <sys/param.h>
 
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/cluster.h"
 
 #define NEW_MS_MAX 10000
 

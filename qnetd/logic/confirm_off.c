@@ -8,7 +8,13 @@
  * A confirmation that is given on a node also gives up the absent node's newer data (stale.c). A confirmation
  * on the arbiter does not, because only the quorate command warns of that loss.
  */
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/confirm_off.h"
+
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/delivery.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/registry.h"
+#include "qnetd/logic/stale.h"
 
 enum arbiter_node_off confirm_off_check(const struct cluster *cluster, uint32_t node_id)
 {

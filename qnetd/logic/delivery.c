@@ -8,14 +8,30 @@
  * have ended. The new grants are recorded (record.c) before the ACKs are sent. No other file implements any
  * part of this rule. The setting vote_lease=upstream (not `strict`) gives up the leases and the record.
  */
+#include "qnetd/logic/delivery.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "common/base/hash.h"
+#include "qnetd/logic/agreement.h"
+#include "qnetd/logic/arrival.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/durable.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/extended.h"
+#include "qnetd/logic/grace.h"
 #include "qnetd/logic/lease.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/presence.h"
+#include "qnetd/logic/record.h"
+#include "qnetd/logic/registry.h"
+#include "qnetd/logic/services.h"
+#include "qnetd/logic/session.h"
+#include "qnetd/logic/stale.h"
+#include "qnetd/logic/verdict.h"
+#include "qnetd/logic/view.h"
 
 /*
  * The longest wait for a loser to report that it has lost quorum.

@@ -3,7 +3,12 @@
  * Ends a session, whether the peer or the arbiter has closed its connection. If the session was a member, its
  * cluster is then decided again. delivery.c works out what becomes of the member's grant.
  */
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/departure.h"
+
+#include "qnetd/logic/delivery.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/registry.h"
+#include "qnetd/logic/session.h"
 
 static void leave_cluster(struct arbiter *a, struct session *session, enum arbiter_disconnect how)
 {

@@ -4,12 +4,20 @@
  * handler. The steps before INIT are handled here: PREINIT, the TLS policy, and the check of the client's
  * certificate. See docs/spec/qnet-protocol.md sections 5.3, 6, 9, 10, and defects P3, P4, P9, P10 and P12.
  */
+#include "qnetd/logic/dispatch.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/cert_names.h"
 #include "common/base/hash.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/applicants.h"
+#include "qnetd/logic/arrival.h"
+#include "qnetd/logic/delivery.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/init.h"
+#include "qnetd/logic/report.h"
+#include "qnetd/logic/stale.h"
 
 /*
  * Adds a field that tells independent arbiters apart. All arbiters with etcd send the same value, because a

@@ -6,11 +6,15 @@
  *
  * It is written only when its contents change, and one write at a time.
  */
+#include "qnetd/logic/durable.h"
+
 #include <stdlib.h>
 
 #include "common/base/alloc.h"
 #include "common/base/hash.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/extended.h"
+#include "qnetd/logic/grant_record.h"
 
 #define RETRY_MS 10000
 

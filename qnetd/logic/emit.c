@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "qnetd/logic/emit.h"
+
 #include <stdarg.h>
 #include <string.h>
 
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/grant_record.h"
 
 static struct arbiter_action *add_action(struct arbiter *a, enum arbiter_action_type type)
 {

@@ -15,11 +15,16 @@
  *  - its time has passed since the holder was last heard;
  *  - the holder has been removed from the cluster, or an administrator says that it is off.
  */
+#include "qnetd/logic/extended.h"
+
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/emit.h"
 #include "qnetd/logic/lease.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/registry.h"
+#include "qnetd/logic/stale.h"
 
 /*
  * A margin on each extended lease, for the voter's hold time and scheduling delays. Drift adds another 1 %.

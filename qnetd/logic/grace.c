@@ -4,10 +4,14 @@
  * so it grants no exclusive vote until every earlier lease must have ended, or all nodes are accounted for.
  * (docs/design/safety.md, "Startup grace period without a record".)
  */
+#include "qnetd/logic/grace.h"
+
 #include <sys/param.h>
 
+#include "qnetd/logic/agreement.h"
+#include "qnetd/logic/cluster.h"
 #include "qnetd/logic/lease.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/view.h"
 
 /* Returns how long a rival of this member can stay quorate with a vote from before the arbiter's start. */
 static uint32_t longest_earlier_lease_ms(const struct arbiter *a, const struct cluster *cluster,

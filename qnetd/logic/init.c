@@ -6,11 +6,23 @@
  * order of the checks and their error codes match upstream's arbiter, including two late checks whose errors
  * override earlier ones.
  */
+#include "qnetd/logic/init.h"
+
 #include <stdlib.h>
 #include <string.h>
 
+#include "qnetd/logic/agreement.h"
+#include "qnetd/logic/applicants.h"
+#include "qnetd/logic/arrival.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/delivery.h"
+#include "qnetd/logic/departure.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/extended.h"
 #include "qnetd/logic/lease.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/presence.h"
+#include "qnetd/logic/registry.h"
+#include "qnetd/logic/session.h"
 
 static enum wire_error check_message(const struct arbiter *a, const struct session *session,
                                      const struct wire_message *message)

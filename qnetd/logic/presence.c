@@ -19,11 +19,15 @@
  * "duplicate" and "from" are sent once for each refused connection from a second machine with a member's node
  * ID.
  */
+#include "qnetd/logic/presence.h"
+
 #include <string.h>
 
 #include "common/base/hash.h"
 #include "common/base/printable.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/session.h"
 
 static void add_absent(const struct cluster *cluster, char line[FIELDS_SIZE])
 {

@@ -9,12 +9,17 @@
  * it is rewritten without the grants that have wholly ended. Nothing else in it changes, so the stored record
  * covers every grant whether that write succeeds, fails or hangs, and no ACK waits for it.
  */
+#include "qnetd/logic/record.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "common/base/alloc.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/durable.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/grace.h"
 #include "qnetd/logic/lease.h"
-#include "qnetd/logic/machine.h"
 
 static uint32_t lease_to_record(const struct arbiter *a, const struct cluster *cluster,
                                 const struct member *member)

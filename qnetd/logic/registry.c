@@ -4,6 +4,8 @@
  * tsearch(3). To keep the logic deterministic, they are iterated in the order in which they appeared, and
  * members in the order of their node IDs.
  */
+#include "qnetd/logic/registry.h"
+
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +13,9 @@
 
 #include "common/base/alloc.h"
 #include "common/base/hash.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/grant_record.h"
 
 static int compare_names(const void *a, const void *b)
 {

@@ -7,11 +7,23 @@
  * new data (defects U2, U11). A reply only repeats what has already been decided. A changed vote is always
  * sent as VOTE_INFO, which the device must confirm.
  */
+#include "qnetd/logic/report.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/alloc.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/confirm_off.h"
+#include "qnetd/logic/delivery.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/extended.h"
+#include "qnetd/logic/grace.h"
+#include "qnetd/logic/presence.h"
+#include "qnetd/logic/services.h"
+#include "qnetd/logic/session.h"
+#include "qnetd/logic/verdict.h"
+#include "qnetd/logic/view.h"
 
 static bool has_current_verdict(const struct member *member)
 {

@@ -3,8 +3,12 @@
  * Tells the nodes each other's weights, so that quorate can predict who wins a partition, and name a node
  * whose weight is missing. No vote depends on this.
  */
+#include "qnetd/logic/services.h"
+
 #include "common/base/hash.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/session.h"
 
 void services_announce(struct arbiter *a, struct cluster *cluster)
 {

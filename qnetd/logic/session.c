@@ -3,6 +3,8 @@
  * Keeps the table of sessions, one for each connection, and closes those that time out. A session times out
  * if it sends no INIT, falls silent, or does not confirm a NACK (docs/spec/qnet-protocol.md sections 9, 10).
  */
+#include "qnetd/logic/session.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +12,10 @@
 #include <sys/param.h>
 
 #include "common/base/alloc.h"
+#include "qnetd/logic/applicants.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/emit.h"
 #include "qnetd/logic/lease.h"
-#include "qnetd/logic/machine.h"
 
 static uint32_t slot_of(uint64_t conn)
 {

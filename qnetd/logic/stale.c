@@ -15,10 +15,15 @@
  * Whenever the record may be wrong, it is dropped, and all nodes count as current. Safety from split brain
  * never depends on this file, and no vote waits for its record to be written.
  */
+#include "qnetd/logic/stale.h"
+
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/grant_record.h"
+#include "qnetd/logic/verdict.h"
 
 /* ---- who is stale ---- */
 

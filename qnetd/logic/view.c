@@ -7,13 +7,20 @@
  * two partitions overlap. That one test catches two cases: node 1 lists node 2 although node 2 reports
  * another ring, or two partitions list the same silent node.
  */
+#include "qnetd/logic/view.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/alloc.h"
 #include "common/base/array.h"
-#include "qnetd/logic/machine.h"
+#include "qnetd/logic/arrival.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/logic/emit.h"
+#include "qnetd/logic/extended.h"
+#include "qnetd/logic/stale.h"
+#include "qnetd/logic/verdict.h"
 
 static struct view_partition *partition_of(struct view_storage *storage, const struct member *member)
 {
