@@ -8,35 +8,35 @@
 noinst_LIBRARIES += libqnetd_logic.a
 
 libqnetd_logic_a_SOURCES = \
-	qnetd/logic/agreement.c \
-	qnetd/logic/applicants.c \
+	qnetd/logic/algorithms/ffsplit.c \
+	qnetd/logic/algorithms/lms.c \
+	qnetd/logic/algorithms/ranking.c \
+	qnetd/logic/algorithms/verdict.c \
 	qnetd/logic/arbiter.c \
-	qnetd/logic/arrival.c \
+	qnetd/logic/bookkeeping/applicants.c \
+	qnetd/logic/bookkeeping/emit.c \
+	qnetd/logic/bookkeeping/registry.c \
+	qnetd/logic/bookkeeping/session.c \
 	qnetd/logic/cluster.c \
-	qnetd/logic/confirm_off.c \
-	qnetd/logic/delivery.c \
-	qnetd/logic/departure.c \
-	qnetd/logic/dispatch.c \
-	qnetd/logic/durable.c \
-	qnetd/logic/emit.c \
-	qnetd/logic/extended.c \
-	qnetd/logic/ffsplit.c \
-	qnetd/logic/grace.c \
+	qnetd/logic/decision/delivery.c \
+	qnetd/logic/decision/presence.c \
+	qnetd/logic/decision/services.c \
 	qnetd/logic/grant_record.c \
-	qnetd/logic/init.c \
 	qnetd/logic/lease.c \
-	qnetd/logic/lms.c \
 	qnetd/logic/owner.c \
-	qnetd/logic/presence.c \
-	qnetd/logic/ranking.c \
-	qnetd/logic/record.c \
-	qnetd/logic/registry.c \
-	qnetd/logic/report.c \
-	qnetd/logic/services.c \
-	qnetd/logic/session.c \
-	qnetd/logic/stale.c \
-	qnetd/logic/verdict.c \
-	qnetd/logic/view.c
+	qnetd/logic/protocol/confirm_off.c \
+	qnetd/logic/protocol/departure.c \
+	qnetd/logic/protocol/dispatch.c \
+	qnetd/logic/protocol/init.c \
+	qnetd/logic/protocol/report.c \
+	qnetd/logic/rules/agreement.c \
+	qnetd/logic/rules/arrival.c \
+	qnetd/logic/rules/durable.c \
+	qnetd/logic/rules/extended.c \
+	qnetd/logic/rules/grace.c \
+	qnetd/logic/rules/record.c \
+	qnetd/logic/rules/stale.c \
+	qnetd/logic/rules/view.c
 
 # Everything of the daemon but main, so that tests can link parts of it.
 noinst_LIBRARIES += libqnetd.a

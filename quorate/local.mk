@@ -58,10 +58,10 @@ libquorate_logic_a_SOURCES = \
 # The code that really votes, for trial.c and plan.c. It is listed here because a build may lack the core.
 libquorate_logic_a_SOURCES += \
 	core/services/votequorum/rules.c \
-	qnetd/logic/ffsplit.c \
-	qnetd/logic/lms.c \
-	qnetd/logic/ranking.c \
-	qnetd/logic/verdict.c
+	qnetd/logic/algorithms/ffsplit.c \
+	qnetd/logic/algorithms/lms.c \
+	qnetd/logic/algorithms/ranking.c \
+	qnetd/logic/algorithms/verdict.c
 
 # Its directory has the name that it is installed by, so it is built there.
 bin_PROGRAMS += quorate/quorate

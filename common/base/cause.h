@@ -52,7 +52,7 @@ enum cause_wait {
     WAIT_OTHER
 };
 
-/* The rule that decided a verdict (qnetd/logic/ranking.h). */
+/* The rule that decided a verdict (qnetd/logic/algorithms/ranking.h). */
 enum cause_rule {
     RULE_NONE,
     RULE_MAJORITY,       /* the winner has more than half of the nodes */

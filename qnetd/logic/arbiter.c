@@ -5,19 +5,19 @@
 #include <stdlib.h>
 
 #include "common/base/alloc.h"
+#include "qnetd/logic/algorithms/verdict.h"
+#include "qnetd/logic/bookkeeping/registry.h"
+#include "qnetd/logic/bookkeeping/session.h"
 #include "qnetd/logic/cluster.h"
-#include "qnetd/logic/confirm_off.h"
-#include "qnetd/logic/delivery.h"
-#include "qnetd/logic/departure.h"
-#include "qnetd/logic/dispatch.h"
-#include "qnetd/logic/durable.h"
-#include "qnetd/logic/grace.h"
-#include "qnetd/logic/init.h"
-#include "qnetd/logic/record.h"
-#include "qnetd/logic/registry.h"
-#include "qnetd/logic/session.h"
+#include "qnetd/logic/decision/delivery.h"
+#include "qnetd/logic/protocol/confirm_off.h"
+#include "qnetd/logic/protocol/departure.h"
+#include "qnetd/logic/protocol/dispatch.h"
+#include "qnetd/logic/protocol/init.h"
+#include "qnetd/logic/rules/durable.h"
+#include "qnetd/logic/rules/grace.h"
+#include "qnetd/logic/rules/record.h"
 #include "qnetd/logic/state.h"
-#include "qnetd/logic/verdict.h"
 
 void arbiter_settings_default(struct arbiter_settings *settings)
 {

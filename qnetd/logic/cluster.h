@@ -17,8 +17,8 @@
 #include "common/base/deadline_heap.h"
 #include "common/base/node_set.h"
 #include "common/wire/wire.h"
+#include "qnetd/logic/algorithms/verdict.h"
 #include "qnetd/logic/grant_record.h"
-#include "qnetd/logic/verdict.h"
 
 /*
  * An extended lease begins only when its half has had the vote for this long, and the other half has been

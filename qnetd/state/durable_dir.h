@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The records that survive a reboot (qnetd/logic/durable.c): one file per cluster, read once at the start and
- * written in the background. A lost or damaged file is safe, because the nodes then come with an agreement
- * that the arbiter does not know. The roster (roster.h) keeps its files here too.
+ * The records that survive a reboot (qnetd/logic/rules/durable.c): one file per cluster, read once at the
+ * start and written in the background. A lost or damaged file is safe, because the nodes then come with an
+ * agreement that the arbiter does not know. The roster (roster.h) keeps its files here too.
  */
 #ifndef QUORATE_QNETD_STATE_DURABLE_DIR_H
 #define QUORATE_QNETD_STATE_DURABLE_DIR_H

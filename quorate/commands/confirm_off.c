@@ -21,7 +21,8 @@
 /* How long to wait for the device, which may have to wait for the arbiter and the disk. */
 #define ANSWER_MS 15000
 /*
- * How long to wait for quorum. The arbiter may delay a newly connected node by 10 s (qnetd/logic/arrival.c).
+ * How long to wait for quorum. The arbiter may delay a newly connected node by 10 s
+ * (qnetd/logic/rules/arrival.c).
  */
 #define QUORUM_MS 15000
 #define FENCING_MS 20000

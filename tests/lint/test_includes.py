@@ -61,20 +61,20 @@ BORROWED = {
     "quorate/logic/outlook/trial.c": (
         "core/services/votequorum/rules.h",
         "core/services/votequorum/wire.h",
-        "qnetd/logic/ranking.h",
-        "qnetd/logic/verdict.h",
+        "qnetd/logic/algorithms/ranking.h",
+        "qnetd/logic/algorithms/verdict.h",
     ),
 }
 # The headers that the rest of the product may include. All others below these directories are private.
 PUBLIC = {
     "qnetd/logic/": (
+        "algorithms/ranking.h",
+        "algorithms/verdict.h",
         "arbiter.h",
         "cluster.h",
         "grant_record.h",
         "lease.h",
         "owner.h",
-        "ranking.h",
-        "verdict.h",
     ),
     "qdevice/logic/": (
         "agent.h",

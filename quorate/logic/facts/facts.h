@@ -230,7 +230,9 @@ struct device_facts {
     char why[FACTS_WHY_SIZE];
     /* The reason for the vote as codes. Base all conclusions on these, never on `why`. */
     struct cause cause;
-    /* What our arbiter reports about the nodes (qnetd/logic/presence.c), or "" if that is unknown. */
+    /*
+     * What our arbiter reports about the nodes (qnetd/logic/decision/presence.c), or "" if that is unknown.
+     */
     char presence[FIELDS_SIZE];
     int64_t presence_since;
     int64_t configured_ms; /* when our device last read the configuration */

@@ -6,8 +6,8 @@
 
 #include "core/services/votequorum/rules.h"
 #include "core/services/votequorum/wire.h"
-#include "qnetd/logic/ranking.h"
-#include "qnetd/logic/verdict.h"
+#include "qnetd/logic/algorithms/ranking.h"
+#include "qnetd/logic/algorithms/verdict.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"

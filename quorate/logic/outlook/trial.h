@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Runs one failure through the code that really votes: the arbiter's algorithms (qnetd/logic/verdict.h)
- * decide which side gets the device's vote, and votequorum's rules (core/services/votequorum/rules.h) which
- * nodes are then quorate. This file has no voting rule of its own; it only builds their input from the facts.
- * Where the facts are not enough, the caller says what to assume. Pure; called by outlook.c.
- * Preconditions: corosync answers, and this node is quorate.
+ * Runs one failure through the code that really votes: the arbiter's algorithms
+ * (qnetd/logic/algorithms/verdict.h) decide which side gets the device's vote, and votequorum's rules
+ * (core/services/votequorum/rules.h) which nodes are then quorate. This file has no voting rule of its own;
+ * it only builds their input from the facts. Where the facts are not enough, the caller says what to assume.
+ * Pure; called by outlook.c. Preconditions: corosync answers, and this node is quorate.
  */
 #ifndef QUORATE_QUORATE_LOGIC_OUTLOOK_TRIAL_H
 #define QUORATE_QUORATE_LOGIC_OUTLOOK_TRIAL_H

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Explains the stale_node option, and which nodes are stale, that is, may have missed writes (see
- * qnetd/logic/stale.c). Does no I/O. Functions that take `text` append whole sentences to it, or nothing.
+ * qnetd/logic/rules/stale.c). Does no I/O. Functions that take `text` append whole sentences to it, or
+ * nothing.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_STALE_H
 #define QUORATE_QUORATE_LOGIC_WORDS_STALE_H

@@ -8,7 +8,7 @@
 #include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/words.h"
 
-/* ---- the arbiter's decision (verdict_set() in qnetd/logic/verdict.h) ---- */
+/* ---- the arbiter's decision (verdict_set() in qnetd/logic/algorithms/verdict.h) ---- */
 
 struct decision {
     bool is_refusal;

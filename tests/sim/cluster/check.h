@@ -62,7 +62,7 @@ bool check_recovered(const struct sim_cluster *cluster, char *why, size_t size);
 
 /*
  * Returns whether the quorate partition is the one that ranks highest by the nodes' reports. This is a second
- * implementation of qnetd/logic/ranking.h, which skips the cases that depend on history.
+ * implementation of qnetd/logic/algorithms/ranking.h, which skips the cases that depend on history.
  */
 bool check_winner(const struct sim_cluster *cluster, char *why, size_t size);
 

@@ -57,6 +57,6 @@ tests_unit_qnetd_test_status_text_SOURCES = tests/unit/qnetd/test_status_text.c 
 check_LIBRARIES += libcounted.a
 libcounted_a_SOURCES = $(libqnetd_logic_a_SOURCES) common/base/deadline_heap.c common/base/node_set.c
 libcounted_a_CFLAGS = $(AM_CFLAGS) -fsanitize-coverage=trace-pc
-qnetd/logic/libcounted_a-%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
+$(filter qnetd/%,$(libcounted_a_OBJECTS)): CFLAGS += -O0 -U_FORTIFY_SOURCE
 tests_unit_qnetd_test_work_SOURCES = tests/unit/qnetd/test_work.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_work_LDADD = libunit.a libcounted.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -10,7 +10,7 @@
 #ifndef QUORATE_TESTS_UNIT_QNETD_SPLIT_H
 #define QUORATE_TESTS_UNIT_QNETD_SPLIT_H
 
-#include "qnetd/logic/verdict.h"
+#include "qnetd/logic/algorithms/verdict.h"
 
 #define SPLIT_NODES_MAX 6
 #define SPLIT_GROUPS_MAX 4

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "qnetd/logic/ranking.h"
+#include "qnetd/logic/algorithms/ranking.h"
 #include "tests/unit/qnetd/split.h"
 #include "tests/unit/support/unit.h"
 

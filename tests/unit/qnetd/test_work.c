@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "qnetd/logic/owner.h"
-#include "qnetd/logic/view.h"
+#include "qnetd/logic/rules/view.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
 #include "tests/unit/support/unit.h"
 

@@ -8,7 +8,7 @@
 
 #include "common/base/array.h"
 #include "core/services/votequorum/rules.h"
-#include "qnetd/logic/verdict.h"
+#include "qnetd/logic/algorithms/verdict.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/screen.h"

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Chooses between rival partitions, for all algorithms. Pure. The first criterion that differs decides:
+ *
+ *   1. It is not stale, under "stale_node: wait" (stale.c).
+ *   2. Its claim to the vote. In descending order: it is still casting the vote while a node reconnects
+ *      (arrival.c); it held the vote before an outage, and not all former holders are back; it has no claim;
+ *      an absent node's extended lease excludes it (extended.c).
+ *   3. It has not only just connected, if some partition held the vote last (arrival.c).
+ *   4. Score: reporting nodes, plus those whose heuristics pass, minus those whose heuristics fail.
+ *   5. The number of reporting nodes.
+ *   6. It is the active partition, if keep-active-partition is on.
+ *   7. It is not stale, if the tie-breaker is "lowest".
+ *   8. The weight of its services, if the tie-breaker is "lowest" and every reporting node has a weight.
+ *   9. The tie-breaker.
+ *  10. The lowest reporting node ID, if the tie-breaker names a node in neither.
+ *
+ * Two disjoint partitions therefore never compare equal.
+ */
+#ifndef QUORATE_QNETD_LOGIC_ALGORITHMS_RANKING_H
+#define QUORATE_QNETD_LOGIC_ALGORITHMS_RANKING_H
+
+#include "qnetd/logic/algorithms/verdict.h"
+
+enum ranking_criterion {
+    RANKING_NOT_REFUSED,
+    RANKING_RECOVERY,
+    RANKING_ARRIVAL,
+    RANKING_SCORE,
+    RANKING_REPORTING,
+    RANKING_KEEP_ACTIVE,
+    RANKING_NOT_STALE,
+    RANKING_WEIGHT,
+    RANKING_TIE_BREAKER,
+    RANKING_LOWEST_NODE,
+    RANKING_NO_RIVAL /* there was nothing to compare */
+};
+
+/* Whether a partition may win at all. */
+typedef bool (*ranking_filter)(const struct view *view, const struct view_partition *partition);
+
+struct ranking_result {
+    int winner;                        /* the index of the best partition; VERDICT_NOBODY if none may win */
+    int rival;                         /* the index of the closest rival, or VERDICT_NOBODY */
+    enum ranking_criterion decided_by; /* what separated winner and rival */
+};
+
+struct ranking_result ranking_best(const struct view *view, ranking_filter may_win);
+
+/* Writes what decided, such as "score 3 against 2", "tie-breaker lowest=1" or "no rival reports". */
+void ranking_text(const struct view *view, const struct ranking_result *result, char *text, size_t size);
+
+/* Returns the rule that decided, for a verdict's cause. */
+enum cause_rule ranking_rule(const struct view *view, const struct ranking_result *result);
+
+#endif
