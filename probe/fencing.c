@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Checks whether Pacemaker can fence its nodes. */
+#include "probe/fencing.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "probe/pacemaker.h"
+#include "probe/cib.h"
+#include "probe/managers.h"
+#include "probe/resource.h"
+#include "probe/state.h"
+#include "probe/xml.h"
 
 #define FENCER_TIMEOUT_MS 30000
 #define PARAMETERS "instance_attributes/nvpair"

@@ -3,6 +3,8 @@
  * Lists what each of Pacemaker's services does on each node, and when it has last failed there. These are the
  * facts from which common/probe/tracker.h decides whether a service has been shown to work.
  */
+#include "probe/instances.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +15,11 @@
 
 #include "common/base/hash.h"
 #include "common/base/text.h"
-#include "probe/pacemaker.h"
+#include "probe/cib.h"
+#include "probe/managers.h"
+#include "probe/resource.h"
+#include "probe/state.h"
+#include "probe/xml.h"
 
 #define DEFAULT_TIMEOUT_S 20 /* Pacemaker's default for any operation */
 #define KEY_SIZE (2 * SERVICES_TEXT_SIZE)
@@ -269,7 +275,7 @@ static int longest_timeout_s(xmlNode *start, const char *path)
 static int operation_timeout_s(const struct state *state, const xmlNode *resource, const char *action)
 {
     struct name id = resource_id(resource);
-    const char *owners[] = {id.text, cib_template(state, resource)};
+    const char *owners[] = {id.text, state_template(state, resource)};
     int timeout_s = 0;
 
     for (int i = 0; i < 2 && timeout_s <= 0; i++) {
@@ -305,7 +311,7 @@ static void describe_action(const struct state *state, const xmlNode *resource, 
 static bool is_unmonitored(const struct state *state, const xmlNode *place)
 {
     return !xml_has(place, "cached", "true") || state_is_in_maintenance(state, state_host_of(state, place)) ||
-           cib_is_true(cib_meta(state, place->parent, "maintenance"));
+           cib_is_true(state_meta(state, place->parent, "maintenance"));
 }
 
 /* Returns the name of the cluster node that hosts this instance, or else the name of the remote node. */
@@ -332,7 +338,7 @@ json_t *instances_list(const struct state *state)
         json_object_set_new(instance, "promoted", json_boolean(resource_is_promoted(resource)));
         json_object_set_new(instance, "failed", json_boolean(resource_has_failed(resource)));
         json_object_set_new(instance, "unmanaged", json_boolean(xml_has(resource, "managed", "false")));
-        if (resource_full_role(state, resource) == ROLE_PROMOTED)
+        if (state_full_role(state, resource) == ROLE_PROMOTED)
             json_object_set_new(instance, "promotable", json_true());
         if (state_host_of(state, place) == NULL)
             json_object_set_new(instance, "remote", json_true());

@@ -3,6 +3,7 @@
 
 libexec_PROGRAMS += probe/quorate-services
 probe_quorate_services_SOURCES = \
+	probe/cib.c \
 	probe/fencing.c \
 	probe/forecast.c \
 	probe/guests.c \
@@ -13,8 +14,10 @@ probe_quorate_services_SOURCES = \
 	probe/pacemaker.c \
 	probe/proxmox.c \
 	probe/replicas.c \
+	probe/resource.c \
 	probe/sbd.c \
 	probe/simulate.c \
+	probe/state.c \
 	probe/xml.c
 probe_quorate_services_LDADD = libshell.a $(PURE_LIBS) $(JANSSON_LIBS) $(LIBXML_LIBS)
 $(probe_quorate_services_OBJECTS): CPPFLAGS += $(LIBXML_CFLAGS)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "probe/managers.h"
+#include "probe/pacemaker.h"
 
 static void describe_this_host(json_t *answer)
 {

@@ -32,12 +32,6 @@ struct unavailability {
  */
 bool proxmox_describe(json_t *answer);
 
-/* Adds the state of Pacemaker. Returns false, and adds nothing, if this host does not have it. */
-bool pacemaker_describe(json_t *answer);
-
-/* Returns whether this is one of Pacemaker's words for "false", which SBD shares. */
-bool cib_is_false(const char *word);
-
 /* Describes SBD. Call it last: a reset by SBD overrides what the manager would do without quorum. */
 void sbd_describe(json_t *answer);
 

@@ -4,100 +4,24 @@
  * administrator has disabled the service or something that it clearly depends on. Where a dependency is only
  * guessed, the service still gets an issue, but with the cause "maybe_intended".
  */
+#include "probe/outages.h"
+
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <time.h>
 
 #include "common/base/array.h"
-#include "probe/pacemaker.h"
+#include "probe/cib.h"
+#include "probe/fencing.h"
+#include "probe/managers.h"
+#include "probe/resource.h"
+#include "probe/state.h"
+#include "probe/xml.h"
 
 /* A failure counts as recent for this long. */
 #define RECENT_S 3600
 
-/* ---- what works ---- */
-
-struct name resource_id(const xmlNode *element)
-{
-    const char *id = xml_attribute(element, "id");
-    struct name name;
-
-    snprintf(name.text, sizeof(name.text), "%.*s", (int)strcspn(id, ":"), id);
-    return name;
-}
-
-static bool is_bundled(const xmlNode *resource)
-{
-    return xml_is_element(resource->parent, "replica");
-}
-
-struct name resource_service(const xmlNode *resource)
-{
-    return resource_id(is_bundled(resource) ? resource->parent->parent : resource);
-}
-
-/*
- * Returns whether the resource works on a node other than `except`. crm_mon keeps listing a resource on a
- * dead node until the node is fenced, so this checks the attribute "cached", which means "node is online".
- */
-static bool works(const xmlNode *resource, const char *except)
-{
-    if (resource_has_failed(resource) || xml_has(resource, "role", "Starting") ||
-        xml_has(resource, "role", "Stopping") || xml_has(resource, "role", "Stopped"))
-        return false;
-    for (const xmlNode *place = resource->children; place != NULL; place = place->next) {
-        if (xml_has(place, "cached", "true") && !xml_has(place, "name", except))
-            return true;
-    }
-    return false;
-}
-
-/* Like works(), but a part of a bundle works only if all parts of its replica do. */
-static bool instance_works(const xmlNode *resource, const char *except)
-{
-    if (!is_bundled(resource))
-        return works(resource, except);
-    for (const xmlNode *part = resource->parent->children; part != NULL; part = part->next) {
-        if (!works(part, except))
-            return false;
-    }
-    return true;
-}
-
-enum role roles_get(const json_t *roles, const char *service)
-{
-    json_int_t role = json_integer_value(json_object_get(roles, service));
-
-    return (enum role)role;
-}
-
-json_t *roles_list(const xmlNodeSet *resources, const char *except)
-{
-    json_t *roles = json_object();
-
-    for (int i = 0; i < resources->nodeNr; i++) {
-        const xmlNode *resource = resources->nodeTab[i];
-        struct name service = resource_service(resource);
-        enum role role = resource_is_promoted(resource) ? ROLE_PROMOTED : ROLE_STARTED;
-
-        if (instance_works(resource, except))
-            json_object_set_new(roles, service.text, json_integer(MAX(role, roles_get(roles, service.text))));
-    }
-    return roles;
-}
-
 /* ---- what the administrator wants ---- */
-
-enum role resource_full_role(const struct state *state, const xmlNode *resource)
-{
-    if (is_bundled(resource) &&
-        xml_index_get(state->index.promotable_bundles, resource_service(resource).text, NULL) != NULL)
-        return ROLE_PROMOTED;
-    if (xml_has(resource->parent, "multi_state", "true") ||
-        xml_has(resource->parent->parent, "multi_state", "true"))
-        return ROLE_PROMOTED;
-    return ROLE_STARTED;
-}
 
 static bool is_blocked(const xmlNode *resource)
 {
@@ -125,10 +49,10 @@ static enum role wanted_role(const struct state *state, const xmlNode *resource)
         xml_find(state->summary, "stop-all-resources", "true") != NULL)
         return is_blocked(resource) ? ROLE_STARTED : ROLE_STOPPED;
     if (strcasecmp(target, "Unpromoted") == 0 || strcasecmp(target, "Slave") == 0 ||
-        strcmp(cib_meta(state, resource, "promoted-max"), "0") == 0 ||
-        strcmp(cib_meta(state, resource, "master-max"), "0") == 0)
+        strcmp(state_meta(state, resource, "promoted-max"), "0") == 0 ||
+        strcmp(state_meta(state, resource, "master-max"), "0") == 0)
         return ROLE_STARTED;
-    return resource_full_role(state, resource);
+    return state_full_role(state, resource);
 }
 
 /*
@@ -254,7 +178,7 @@ static json_t *find_off_on_purpose(const struct state *state, const json_t *role
             const xmlNode *resource = state->resources->nodeTab[i];
             enum role role = roles_get(roles, resource_service(resource).text);
 
-            if (role >= resource_full_role(state, resource) || xml_has(resource, "orphaned", "true"))
+            if (role >= state_full_role(state, resource) || xml_has(resource, "orphaned", "true"))
                 continue;
             if (role >= wanted_role(state, resource) || find_excuse(resource, off, excused) != NULL ||
                 (may_guess && is_left_alone(state, resource)))
@@ -288,7 +212,7 @@ static json_t *find_awaited(const struct state *state, const json_t *roles)
         for (int i = 0; i < state->resources->nodeNr; i++) {
             const xmlNode *resource = state->resources->nodeTab[i];
 
-            if (roles_get(roles, resource_service(resource).text) < resource_full_role(state, resource))
+            if (roles_get(roles, resource_service(resource).text) < state_full_role(state, resource))
                 inherit_with_parents(waiting, resource, find_excuse(resource, waiting, dependents));
         }
     }
@@ -298,27 +222,10 @@ static json_t *find_awaited(const struct state *state, const json_t *roles)
 
 /* ---- failures ---- */
 
-bool history_is_over_threshold(const xmlNode *history)
-{
-    long long threshold = cib_score(xml_attribute(history, "migration-threshold"));
-
-    return threshold > 0 && cib_score(xml_attribute(history, "fail-count")) >= threshold;
-}
-
 /* Returns the resource's element of state->failures for that node, or NULL if it has no fail count there. */
 static const xmlNode *failures_on(const struct state *state, const xmlNode *resource, const xmlNode *node)
 {
     return xml_index_get(state->index.failures, resource_id(resource).text, xml_attribute(node, "name"));
-}
-
-long long history_last_failure(const xmlNode *history)
-{
-    /* crm_mon prints this in local time, without the zone. */
-    struct tm fields = {.tm_isdst = -1};
-
-    if (strptime(xml_attribute(history, "last-failure"), "%a %b %d %T %Y", &fields) == NULL)
-        return 0;
-    return mktime(&fields);
 }
 
 /*

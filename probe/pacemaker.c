@@ -4,189 +4,34 @@
  * which saves running a second tool and works while Pacemaker is stopped. Attribute sets that have a rule are
  * ignored, because only Pacemaker's scheduler can evaluate rules.
  */
+
 #include "probe/pacemaker.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "common/base/array.h"
 #include "common/base/hash.h"
-#include "common/base/text.h"
 #include "common/control/json.h"
 #include "common/os/capture.h"
-#include "common/wire/wire.h"
+#include "probe/cib.h"
+#include "probe/fencing.h"
+#include "probe/instances.h"
+#include "probe/managers.h"
+#include "probe/outages.h"
+#include "probe/resource.h"
+#include "probe/simulate.h"
+#include "probe/state.h"
+#include "probe/xml.h"
 
 #define CIB_DIRECTORY Q_STATEDIR "/pacemaker/cib"
-#define OPTIONS "/cib/configuration/crm_config/*[not(rule)]/nvpair"
 #define ENABLED_SERVICES RESOURCES "//primitive[not(@class='stonith')]" ENABLED
 #define CONTROLLER_TIMEOUT_MS 3000
 #define EXIT_NOT_CONNECTED 102
 
-/* ---- the cluster's options ---- */
-
-bool cib_is_false(const char *word)
-{
-    return text_parse_choice(word, (const char *const[]){"false", "no", "n", "off", "0", NULL}, &(int){0});
-}
-
-bool cib_is_true(const char *word)
-{
-    return word[0] != '\0' && !cib_is_false(word);
-}
-
-long long cib_score(const char *text)
-{
-    if (strstr(text, "INFINITY") != NULL)
-        return text[0] == '-' ? -SCORE_INFINITY : SCORE_INFINITY;
-    return MAX(MIN(strtoll(text, NULL, 10), SCORE_INFINITY), -SCORE_INFINITY);
-}
-
-int cib_duration_s(const char *text)
-{
-    char unit[3] = "";
-    int number = 0;
-
-    if (sscanf(text, "%7d %2s", &number, unit) < 1 || number <= 0)
-        return number < 0 ? -1 : 0;
-    if (strcasecmp(unit, "ms") == 0)
-        return MAX(number / 1000, 1);
-    if (unit[0] == 'h')
-        return MIN(number, 1000) * 3600;
-    if (unit[0] == 'm')
-        return number * 60;
-    return number;
-}
-
-const char *cib_option(const xmlNodeSet *options, const char *name)
-{
-    return xml_attribute(xml_find(options, "name", name), "value");
-}
-
-/*
- * Returns whether Pacemaker knows the fencing-* options. Version 3.0.2 renamed the stonith-* options. It
- * prefers the new names, and older versions ignore them.
- */
-static bool knows_new_names(const xmlNodeSet *options)
-{
-    const char *version = cib_option(options, "dc-version");
-
-    if (version[0] != '\0')
-        return strverscmp(version, "3.0.2") >= 0;
-    return cib_option(options, "fencing-enabled")[0] != '\0' ||
-           cib_option(options, "fencing-watchdog-timeout")[0] != '\0';
-}
-
-static const char *renamed_option(const xmlNodeSet *options, const char *new_name, const char *old_name)
-{
-    if (knows_new_names(options) && cib_option(options, new_name)[0] != '\0')
-        return cib_option(options, new_name);
-    return cib_option(options, old_name);
-}
-
-static int watchdog_wait_s(const xmlNodeSet *options)
-{
-    return cib_duration_s(renamed_option(options, "fencing-watchdog-timeout", "stonith-watchdog-timeout"));
-}
-
-bool cib_has_watchdog_fencing(const xmlNodeSet *options)
-{
-    int wait_s = watchdog_wait_s(options);
-
-    /* A positive timeout implies that SBD runs, because Pacemaker would refuse to run otherwise. */
-    return wait_s > 0 || (wait_s < 0 && access(Q_RUNDIR "/sbd.pid", F_OK) == 0);
-}
-
-/* Returns whether a promotable resource is configured. <master> is the old form of a promotable clone. */
-static bool has_promotable(xmlDoc *cib)
-{
-    xmlNodeSet *pairs = xml_select(cib, "/cib/configuration//meta_attributes/nvpair[@name='promotable']");
-    bool found = xml_exists(cib, RESOURCES "/master | " PROMOTABLE_BUNDLES);
-
-    for (int i = 0; i < pairs->nodeNr && !found; i++)
-        found = cib_is_true(xml_attribute(pairs->nodeTab[i], "value"));
-    xmlXPathFreeNodeSet(pairs);
-    return found;
-}
-
-static void describe_options(xmlDoc *cib, json_t *answer)
-{
-    static const char *const policies[] = {"stop", "demote", "freeze", "ignore", NULL};
-    xmlNodeSet *options = xml_select(cib, OPTIONS);
-    bool fences = !cib_is_false(renamed_option(options, "fencing-enabled", "stonith-enabled"));
-    bool has_device = xml_exists(cib, FENCE_DEVICES) || cib_has_watchdog_fencing(options);
-    const char *policy = cib_option(options, "no-quorum-policy");
-    bool fences_itself = fences && (strcasecmp(policy, "suicide") == 0 || strcasecmp(policy, "fence") == 0);
-    int index = 0;
-    json_t *fencing = json_object();
-
-    (void)text_parse_choice(policy, policies, &index);
-    answer_set(answer, "without_quorum", fences_itself ? "fence" : policies[index]);
-    q_json_set_bool(&fencing, "enabled", fences);
-    q_json_set_bool(&fencing, "device", has_device);
-    q_json_set_integer(&fencing, "wait_s", watchdog_wait_s(options));
-    q_json_set_bool(&fencing, "new_names", knows_new_names(options));
-    json_object_set_new(answer, "fencing", fencing);
-    json_object_set_new(answer, "promotable", json_boolean(has_promotable(cib)));
-    xmlXPathFreeNodeSet(options);
-}
-
-/* ---- resources ---- */
-
-const char *cib_template(const struct state *state, const xmlNode *resource)
-{
-    return xml_attribute(xml_index_get(state->index.primitives, resource_id(resource).text, NULL),
-                         "template");
-}
-
-const char *cib_meta(const struct state *state, const xmlNode *resource, const char *name)
-{
-    const xmlNode *pair = xml_index_get(state->index.meta_pairs, resource_id(resource).text, name);
-    const char *template_id = cib_template(state, resource);
-
-    if (pair == NULL && template_id[0] != '\0')
-        pair = xml_index_get(state->index.meta_pairs, template_id, name);
-    /* The outermost parents have no ID, and so find the pairs of rsc_defaults, which has none either. */
-    for (const xmlNode *at = resource->parent; pair == NULL && at != NULL; at = at->parent)
-        pair = xml_index_get(state->index.meta_pairs, resource_id(at).text, name);
-    return xml_attribute(pair, "value");
-}
-
-bool state_is_unmanaged(const struct state *state, const xmlNode *resource)
-{
-    return cib_is_true(cib_meta(state, resource, "maintenance")) ||
-           cib_is_false(cib_meta(state, resource, "is-managed"));
-}
-
-bool resource_is_promoted(const xmlNode *resource)
-{
-    return xml_has(resource, "role", "Promoted") || xml_has(resource, "role", "Master");
-}
-
-bool resource_has_failed(const xmlNode *resource)
-{
-    return xml_has(resource, "failed", "true") && !xml_has(resource, "failure_ignored", "true");
-}
-
-bool resource_is_coming_up(const xmlNode *resource)
-{
-    return xml_has(resource, "role", "Starting") || xml_has(resource, "role", "Promoting");
-}
-
-const xmlNode *state_host_of(const struct state *state, const xmlNode *place)
-{
-    const xmlNode *node = xml_find(state->nodes, "name", xml_attribute(place, "name"));
-    const char *container = xml_attribute(node, "id_as_resource");
-
-    for (int i = 0; container[0] != '\0' && i < state->places->nodeNr; i++) {
-        if (xml_has(state->places->nodeTab[i]->parent, "id", container))
-            node = xml_find(state->nodes, "name", xml_attribute(state->places->nodeTab[i], "name"));
-    }
-    return xml_has(node, "type", "member") ? node : NULL;
-}
+/* ---- resources and nodes ---- */
 
 /*
  * Maps each resource to its group, clone or bundle, and each numbered instance to its resource. It reads
@@ -210,51 +55,6 @@ static json_t *map_configured(const struct state *state)
     }
     xmlXPathFreeNodeSet(all);
     return parents;
-}
-
-/* ---- nodes ---- */
-
-bool state_can_act(const struct state *state)
-{
-    if (getenv("CIB_file") == NULL)
-        return xml_exists(state->status, "/*/summary/current_dc[@with_quorum='true']");
-    return cib_is_true(xml_attribute(xmlDocGetRootElement(state->cib), "have-quorum")) ||
-           xml_find(state->summary, "no-quorum-policy", "ignore") != NULL;
-}
-
-static const char unhealthy[] = "is unhealthy by its #health attributes";
-
-bool state_is_in_maintenance(const struct state *state, const xmlNode *node)
-{
-    return xml_has(node, "maintenance", "true") ||
-           xml_find(state->summary, "maintenance-mode", "true") != NULL;
-}
-
-struct unavailability state_why_unavailable(const struct state *state, const xmlNode *node)
-{
-    static const struct {
-        const char *attribute, *value;
-        struct unavailability why;
-    } reasons[] = {
-        {"pending", "true", {"has not joined Pacemaker yet", NULL}},
-        {"online", "false", {"is offline in Pacemaker", "stopped"}},
-        {"unclean", "true", {"is about to be fenced", NULL}},
-        {"shutdown", "true", {"is shutting down", NULL}},
-        {"standby_onfail", "true", {"is in standby after a failure", NULL}},
-        {"standby", "true", {"is in standby", "standby"}},
-        {"health", "red", {unhealthy, NULL}},
-    };
-
-    for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
-        if (xml_has(node, reasons[i].attribute, reasons[i].value))
-            return reasons[i].why;
-    }
-    if (xml_has(node, "health", "yellow") &&
-        strcasecmp(cib_option(state->options, "node-health-strategy"), "only-green") == 0)
-        return (struct unavailability){unhealthy, NULL};
-    if (state_is_in_maintenance(state, node))
-        return (struct unavailability){"is in maintenance mode", "maintenance"};
-    return (struct unavailability){0};
 }
 
 static json_t *list_nodes(const struct state *state)
@@ -282,51 +82,6 @@ static json_t *list_nodes(const struct state *state)
         }
     }
     return nodes;
-}
-
-/* Prefers the node ID in the environment, because Pacemaker's node name may differ from the host name. */
-const xmlNode *state_own_node(const struct state *state)
-{
-    const char *id = getenv("QUORATE_NODE_ID");
-    struct utsname host;
-
-    if (id != NULL)
-        return xml_find(state->nodes, "id", id);
-    return uname(&host) == 0 ? xml_find(state->nodes, "name", host.nodename) : NULL;
-}
-
-/*
- * Returns whether the service will stay on its node. A service leaves an unavailable node, unless it is
- * unmanaged (as all are in maintenance mode), or the node is only unhealthy and the service allows that.
- */
-static bool stays(const struct state *state, const xmlNode *resource, const char *unavailable)
-{
-    return unavailable == NULL || xml_has(resource, "managed", "false") ||
-           (unavailable == unhealthy && cib_is_true(cib_meta(state, resource, "allow-unhealthy-nodes")));
-}
-
-/* Returns the node's weight. Promotion adds 1 to a non-zero priority, as with priority-fencing-delay. */
-static long long weigh(const struct state *state, const xmlNode *node)
-{
-    const char *unavailable = state_why_unavailable(state, node).text;
-    long long priorities = 0, weight = unavailable == NULL ? WEIGHT_AVAILABLE : 0;
-
-    for (int i = 0; i < state->places->nodeNr; i++) {
-        const xmlNode *resource = state->places->nodeTab[i]->parent;
-        /* During a switchover, the vote should already follow the new primary. */
-        bool is_primary = resource_is_promoted(resource) || xml_has(resource, "role", "Promoting");
-        long long value;
-
-        if (state_host_of(state, state->places->nodeTab[i]) != node || resource_has_failed(resource) ||
-            !stays(state, resource, unavailable))
-            continue;
-        value = cib_score(cib_meta(state, resource, "priority"));
-        priorities += value + (value != 0 && is_primary);
-        weight += is_primary ? WEIGHT_PRIMARY : WEIGHT_SERVICE;
-    }
-    /* Cap the priorities, so that the smaller parts of the weight still fit within WIRE_WEIGHT_MAX. */
-    priorities = MIN(priorities, ((long long)WIRE_WEIGHT_MAX - weight) / WEIGHT_PRIORITY);
-    return weight + MAX(priorities, 0) * WEIGHT_PRIORITY;
 }
 
 /* ---- querying Pacemaker ---- */
@@ -494,7 +249,7 @@ static void describe_state(struct state *state, json_t *answer)
     describe_issues(state, answer);
     own = state_own_node(state);
     if (own != NULL)
-        json_object_set_new(answer, "weight", json_integer(weigh(state, own)));
+        json_object_set_new(answer, "weight", json_integer(state_node_weight(state, own)));
     if (own != NULL && state_is_in_maintenance(state, own))
         answer_set(answer, "without_quorum", "freeze");
     json_object_set_new(answer, "maintenance", json_boolean(state_is_in_maintenance(state, NULL)));
@@ -596,7 +351,7 @@ bool pacemaker_describe(json_t *answer)
         json_object_set_new(answer, "problem", json_sprintf("%s cannot be read.", path));
         return true;
     }
-    describe_options(cib, answer);
+    cib_describe_options(cib, answer);
     describe_cluster(cib, answer);
     xmlFreeDoc(cib);
     return true;

@@ -3,9 +3,14 @@
  * Finds the replicas that their resource agent does not vouch for. An agent says so by its promotion score,
  * and DRBD's fence handler by a constraint. A replica that is not found here may still be out of date.
  */
+#include "probe/replicas.h"
+
 #include <stdio.h>
 
-#include "probe/pacemaker.h"
+#include "probe/cib.h"
+#include "probe/resource.h"
+#include "probe/state.h"
+#include "probe/xml.h"
 
 #define HANDLER_CONSTRAINTS CONSTRAINTS "/rsc_location[starts-with(@id, 'drbd-fence-by-handler')]"
 
@@ -34,7 +39,7 @@ static const char *promotion_score(const struct state *state, const xmlNode *pla
 static bool is_bad_drbd_score(const struct state *state, const xmlNode *resource, long long score)
 {
     struct name id = resource_id(resource);
-    const char *owners[] = {cib_template(state, resource), id.text};
+    const char *owners[] = {state_template(state, resource), id.text};
     int disconnected = DRBD_DISCONNECTED_SCORE, connected = DRBD_CONNECTED_SCORE;
 
     /* The resource's own parameter is read last, because it overrides that of the template. */
@@ -53,7 +58,7 @@ bool replica_has_bad_score(const struct state *state, const xmlNode *place)
     const xmlNode *resource = place->parent;
     long long score;
 
-    if (resource_full_role(state, resource) != ROLE_PROMOTED)
+    if (state_full_role(state, resource) != ROLE_PROMOTED)
         return false;
     score = cib_score(promotion_score(state, place));
     if (is_drbd(resource))

@@ -6,6 +6,7 @@
 
 #include "common/base/env_file.h"
 #include "common/os/file.h"
+#include "probe/cib.h"
 #include "probe/managers.h"
 
 #define TIMEOUT_DEFAULT_S 5

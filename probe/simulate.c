@@ -3,6 +3,8 @@
  * Asks Pacemaker's scheduler what would be left without a node. crm_simulate works on a copy of the CIB, so
  * the cluster is never changed. The copy contains passwords, and therefore exists only in memory.
  */
+#include "probe/simulate.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -10,7 +12,12 @@
 #include <unistd.h>
 
 #include "common/probe/probe.h"
-#include "probe/pacemaker.h"
+#include "probe/cib.h"
+#include "probe/managers.h"
+#include "probe/replicas.h"
+#include "probe/resource.h"
+#include "probe/state.h"
+#include "probe/xml.h"
 
 /* The limit on simulated transitions. Some moves take several, and a few configurations never settle. */
 #define TRANSITIONS_MAX 4
