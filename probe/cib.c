@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-
 #include "probe/cib.h"
 
 #include <stdio.h>
@@ -9,7 +8,7 @@
 #include <unistd.h>
 
 #include "common/base/text.h"
-#include "probe/managers.h"
+#include "probe/answer.h"
 #include "probe/xml.h"
 
 bool cib_is_false(const char *word)

@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "probe/answer.h"
 #include "probe/cib.h"
-#include "probe/managers.h"
+#include "probe/forecast.h"
 #include "probe/resource.h"
 #include "probe/state.h"
 #include "probe/xml.h"

@@ -4,6 +4,8 @@
  * on request, and keeps it in a file. All other runs report the saved forecast, and say whether a new one is
  * due.
  */
+#include "probe/forecast.h"
+
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +16,7 @@
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/probe/probe.h"
-#include "probe/managers.h"
+#include "probe/answer.h"
 
 #define KEPT SERVICES_DIRECTORY "/forecast"
 #define PAUSE_MS 60000

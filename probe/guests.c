@@ -12,6 +12,8 @@
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
+#include "probe/answer.h"
+#include "probe/forecast.h"
 
 /* The type drbd may count as shared only because guests_node_storage() reports it. */
 #define SHARED_STORAGE "nfs cifs rbd cephfs glusterfs iscsi iscsidirect zfs drbd"

@@ -6,7 +6,8 @@
 #ifndef QUORATE_PROBE_GUESTS_H
 #define QUORATE_PROBE_GUESTS_H
 
-#include "probe/managers.h"
+#include "probe/answer.h"
+#include "probe/forecast.h"
 
 /*
  * Adds an issue for each HA guest that is tied to its node. Pass the probe's answer as `state`. It must

@@ -15,8 +15,8 @@
 
 #include "common/base/hash.h"
 #include "common/base/text.h"
+#include "probe/answer.h"
 #include "probe/cib.h"
-#include "probe/managers.h"
 #include "probe/resource.h"
 #include "probe/state.h"
 #include "probe/xml.h"

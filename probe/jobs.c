@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
+#include "probe/answer.h"
 #include "probe/guests.h"
 
 /* Returns the file's contents as a new object, or NULL if the file is damaged or cannot be read. */

@@ -3,8 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "probe/managers.h"
 #include "probe/pacemaker.h"
+#include "probe/proxmox.h"
+#include "probe/sbd.h"
 
 static void describe_this_host(json_t *answer)
 {

@@ -11,9 +11,9 @@
 #include <time.h>
 
 #include "common/base/array.h"
+#include "probe/answer.h"
 #include "probe/cib.h"
 #include "probe/fencing.h"
-#include "probe/managers.h"
 #include "probe/resource.h"
 #include "probe/state.h"
 #include "probe/xml.h"

@@ -4,7 +4,6 @@
  * which saves running a second tool and works while Pacemaker is stopped. Attribute sets that have a rule are
  * ignored, because only Pacemaker's scheduler can evaluate rules.
  */
-
 #include "probe/pacemaker.h"
 
 #include <errno.h>
@@ -16,10 +15,11 @@
 #include "common/base/hash.h"
 #include "common/control/json.h"
 #include "common/os/capture.h"
+#include "probe/answer.h"
 #include "probe/cib.h"
 #include "probe/fencing.h"
+#include "probe/forecast.h"
 #include "probe/instances.h"
-#include "probe/managers.h"
 #include "probe/outages.h"
 #include "probe/resource.h"
 #include "probe/simulate.h"

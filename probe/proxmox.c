@@ -3,6 +3,8 @@
  * Probes Proxmox VE. Its tools take a second to start, so this only reads files. The local guests are found
  * without /etc/pve, because they keep running while that file system is down.
  */
+#include "probe/proxmox.h"
+
 #include <glob.h>
 #include <limits.h>
 #include <signal.h>
@@ -13,6 +15,8 @@
 
 #include "common/base/well_known.h"
 #include "common/os/file.h"
+#include "probe/answer.h"
+#include "probe/forecast.h"
 #include "probe/guests.h"
 #include "probe/jobs.h"
 

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-
 #include "probe/resource.h"
 
 #include <stdio.h>

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Reads SBD's settings from its environment file. */
+#include "probe/sbd.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/base/env_file.h"
 #include "common/os/file.h"
+#include "probe/answer.h"
 #include "probe/cib.h"
-#include "probe/managers.h"
 
 #define TIMEOUT_DEFAULT_S 5
 

@@ -12,8 +12,9 @@
 #include <unistd.h>
 
 #include "common/probe/probe.h"
+#include "probe/answer.h"
 #include "probe/cib.h"
-#include "probe/managers.h"
+#include "probe/forecast.h"
 #include "probe/replicas.h"
 #include "probe/resource.h"
 #include "probe/state.h"

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-
 #include "probe/state.h"
 
 #include <stdlib.h>
@@ -9,8 +8,8 @@
 
 #include "common/base/array.h"
 #include "common/wire/wire.h"
+#include "probe/answer.h"
 #include "probe/cib.h"
-#include "probe/managers.h"
 #include "probe/resource.h"
 #include "probe/xml.h"
 

@@ -7,7 +7,7 @@
 #ifndef QUORATE_PROBE_STATE_H
 #define QUORATE_PROBE_STATE_H
 
-#include "probe/managers.h"
+#include "probe/answer.h"
 #include "probe/resource.h"
 #include "probe/xml.h"
 

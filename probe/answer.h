@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The parts of quorate-services. Each one adds members to the answer (docs/reference/services-probe.md). */
-#ifndef QUORATE_PROBE_MANAGERS_H
-#define QUORATE_PROBE_MANAGERS_H
+/*
+ * What the parts of quorate-services share to build its answer (docs/reference/services-probe.md): the parts
+ * of a weight, issues, and sets of names.
+ */
+#ifndef QUORATE_PROBE_ANSWER_H
+#define QUORATE_PROBE_ANSWER_H
 
 #include <jansson.h>
 #include <stdbool.h>
-#include <stdint.h>
 #include <string.h>
 
 #include "common/control/json.h"
@@ -26,26 +28,6 @@
 struct unavailability {
     const char *text, *reason;
 };
-
-/*
- * Adds the state of Proxmox VE's HA manager. Returns false, and adds nothing, if this host does not have it.
- */
-bool proxmox_describe(json_t *answer);
-
-/* Describes SBD. Call it last: a reset by SBD overrides what the manager would do without quorum. */
-void sbd_describe(json_t *answer);
-
-/* Computes a forecast, and adds its results to `issues`. Returns NULL, or a sentence on why it has failed. */
-typedef const char *forecast_function(const void *state, json_t *issues);
-
-/*
- * Adds the forecast to an answer that has "nodes" and "issues". `digest` must change whenever the inputs of
- * the forecast do. Pass 0 if no such digest is available.
- */
-void forecast_describe(json_t *answer, uint64_t digest, forecast_function *function, const void *state);
-
-/* Returns whether the caller has asked for this forecast: "failure", "doctor" or "shutdown". */
-bool forecast_is_for(const char *question);
 
 /* Returns whether a list such as "n1 n2" or "n1:2,n2:1" has this name. */
 static inline bool list_has(const char *list, const char *name)
