@@ -5,8 +5,23 @@
  *
  * The losers get NACK at once. The winners get ACK only when no node outside their partition can still be
  * casting an earlier ACK: each of those must have confirmed a NACK for its present ring, or its lease must
- * have ended. The new grants are recorded (record.c) before the ACKs are sent. No other file implements any
- * part of this rule. The setting vote_lease=upstream (not `strict`) gives up the leases and the record.
+ * have ended. The new grants are recorded before the ACKs are sent. The setting vote_lease=upstream (not
+ * `strict`) gives up the leases and the record. These functions keep the guarantee:
+ *
+ *  - deliver() sets the order: send_nacks(), find_blockers(), the record, and only then release().
+ *  - send_verdict() sends every VOTE_INFO. With an ACK, it makes the node a holder.
+ *  - conflicts() and is_blocker() say who may still be casting a vote. is_beyond_doubt() exempts a majority.
+ *  - delivery_on_persisted() calls release() once the record is stored.
+ *  - A grant ends in end_of_vote(), after a confirmed NACK. If its holder disconnects, it ends in
+ *    delivery_on_departure() or drop_expired_grants(), at the time that start_expiry() has set.
+ *
+ * They rely on lease.c for the length of a lease, on extended.c and grace.c for longer waits, and on record.c
+ * for what is stored. Outside this file:
+ *
+ *  - restore_holder() in arbiter.c, on_reporting() in report.c and add_lease() in extended.c count the grants
+ *    that a node may have from an earlier connection or an earlier arbiter.
+ *  - on_membership() in report.c stops expecting a confirmation for a ring that the node has left.
+ *  - confirm_off_apply() ends a grant on the administrator's word.
  */
 #include "qnetd/logic/decision/delivery.h"
 
