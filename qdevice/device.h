@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The device's shell. It connects the agent (logic/agent.h) to corosync, the arbiter, the voter, the
+ * The device's shell. It connects the agent (logic/agent/agent.h) to corosync, the arbiter, the voter, the
  * heuristics worker, the control socket and one timer. main() creates it, and it lives until the loop ends.
  */
 #ifndef QUORATE_QDEVICE_DEVICE_H
@@ -20,8 +20,8 @@
 #include "qdevice/core/group.h"
 #include "qdevice/heuristics/heuristics.h"
 #include "qdevice/link/arbiter_link.h"
-#include "qdevice/logic/agent.h"
-#include "qdevice/logic/device_config.h"
+#include "qdevice/logic/agent/agent.h"
+#include "qdevice/logic/config/device_config.h"
 #include "qdevice/prober.h"
 #include "qdevice/settings.h"
 #include "qdevice/state_file.h"

@@ -4,27 +4,27 @@
 noinst_LIBRARIES += libqdevice_logic.a
 
 libqdevice_logic_a_SOURCES = \
-	qdevice/logic/act.c \
-	qdevice/logic/agent.c \
-	qdevice/logic/cause.c \
-	qdevice/logic/command_line.c \
-	qdevice/logic/confirm_off.c \
-	qdevice/logic/conversation.c \
-	qdevice/logic/device_config.c \
-	qdevice/logic/election.c \
-	qdevice/logic/keys.c \
-	qdevice/logic/link.c \
-	qdevice/logic/node_keys.c \
-	qdevice/logic/presence.c \
-	qdevice/logic/problem.c \
-	qdevice/logic/rounds.c \
-	qdevice/logic/store.c \
-	qdevice/logic/supervisor.c \
+	qdevice/logic/agent/act.c \
+	qdevice/logic/agent/agent.c \
+	qdevice/logic/agent/cause.c \
+	qdevice/logic/agent/confirm_off.c \
+	qdevice/logic/agent/conversation.c \
+	qdevice/logic/agent/election.c \
+	qdevice/logic/agent/link.c \
+	qdevice/logic/agent/presence.c \
+	qdevice/logic/agent/problem.c \
+	qdevice/logic/agent/rounds.c \
+	qdevice/logic/agent/store.c \
+	qdevice/logic/agent/vote.c \
+	qdevice/logic/agent/weight.c \
+	qdevice/logic/agent/without_arbiter.c \
+	qdevice/logic/config/command_line.c \
+	qdevice/logic/config/device_config.c \
+	qdevice/logic/config/keys.c \
+	qdevice/logic/config/node_keys.c \
 	qdevice/logic/timing.c \
-	qdevice/logic/vote.c \
-	qdevice/logic/voting.c \
-	qdevice/logic/weight.c \
-	qdevice/logic/without_arbiter.c
+	qdevice/logic/voter/supervisor.c \
+	qdevice/logic/voter/voting.c
 
 # The shell. What ties the device to the node's core needs $(COROSYNC_LIBS).
 noinst_LIBRARIES += libqdevice.a

@@ -10,7 +10,7 @@
 #include <sys/types.h>
 
 #include "common/os/loop_timer.h"
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 /* The daemon's handle on the helper. It must be zeroed before prober_start(). */
 struct prober {

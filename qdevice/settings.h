@@ -14,7 +14,7 @@
 #include "common/base/err.h"
 #include "common/daemon/daemon.h"
 #include "common/tls/credentials.h"
-#include "qdevice/logic/device_config.h"
+#include "qdevice/logic/config/device_config.h"
 
 struct qdevice_settings {
     struct daemon_options daemon; /* the options shared with the arbiter */

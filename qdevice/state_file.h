@@ -10,7 +10,7 @@
 
 #include "common/base/err.h"
 #include "common/os/file_writer.h"
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 struct state_file {
     const char *directory; /* borrowed */

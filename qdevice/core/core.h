@@ -16,8 +16,8 @@
 #include <qb/qbloop.h>
 
 #include "common/base/err.h"
-#include "qdevice/logic/agent.h"
-#include "qdevice/logic/keys.h"
+#include "qdevice/logic/agent/agent.h"
+#include "qdevice/logic/config/keys.h"
 
 struct core;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The CPG group in which devices hold elections and report the end of leases (qdevice/logic/election.c).
+ * The CPG group in which devices hold elections and report the end of leases
+ * (qdevice/logic/agent/election.c).
  *
  * Calls to libcpg block while the core hangs, and are refused while the ring synchronises, which is when the
  * agent must cast its vote. So a helper process, qdevice-group, makes those calls. It joins the group as soon
@@ -14,7 +15,7 @@
 #include <qb/qbloop.h>
 
 #include "common/os/loop_timer.h"
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 struct group {
     qb_loop_t *loop;

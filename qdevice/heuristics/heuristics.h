@@ -17,8 +17,8 @@
 #include <qb/qbloop.h>
 
 #include "common/base/err.h"
-#include "qdevice/logic/agent.h"
-#include "qdevice/logic/device_config.h"
+#include "qdevice/logic/agent/agent.h"
+#include "qdevice/logic/config/device_config.h"
 
 struct heuristics;
 

@@ -24,7 +24,7 @@
 #include "common/base/printable.h"
 #include "common/os/clock.h"
 #include "qdevice/heuristics/protocol.h"
-#include "qdevice/logic/command_line.h"
+#include "qdevice/logic/config/command_line.h"
 
 #define COMMANDS_MAX 256
 #define OUTPUT_SIZE 512    /* how much of the end of a command's output is kept */

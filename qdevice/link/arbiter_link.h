@@ -15,7 +15,7 @@
 #include "common/tls/credentials.h"
 #include "common/tls/message_stream.h"
 #include "qdevice/link/resolver.h"
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 enum arbiter_link_state {
     ARBITER_LINK_NONE,

@@ -14,7 +14,7 @@
 #include <qb/qbloop.h>
 
 #include "common/base/err.h"
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 struct resolver {
     qb_loop_t *loop;

@@ -19,7 +19,7 @@
 #include "common/daemon/real_time.h"
 #include "common/os/clock.h"
 #include "common/os/qb_listener.h"
-#include "qdevice/logic/voting.h"
+#include "qdevice/logic/voter/voting.h"
 
 #define ORPHAN_LOOK_MS 200 /* how often an orphaned voter checks whether another daemon has started */
 

@@ -3,13 +3,14 @@
  * The voter is a small process that does all polling of votequorum, so that no vote outlives its grant.
  *
  * The agent tells it what to cast, for which ring, and until when. The voter casts NO by itself when that
- * time has passed or the agent's socket closes (qdevice/logic/voting.h). It is forked before anything else is
- * opened, and allocates nothing while it runs. It has its own process name, so `killall corosync-qdevice`
- * does not hit it.
+ * time has passed or the agent's socket closes (qdevice/logic/voter/voting.h). It is forked before anything
+ * else is opened, and allocates nothing while it runs. It has its own process name, so
+ * `killall corosync-qdevice` does not hit it.
  *
  * After the agent has exited, the voter casts NO for as long as votequorum considers the device alive.
  * Otherwise a new ring would wait for a vote that never comes. It exits early if another daemon starts. If
- * corosync restarts, the voter reconnects at its next poll. logic/supervisor.h decides when it is replaced.
+ * corosync restarts, the voter reconnects at its next poll. logic/voter/supervisor.h decides when it is
+ * replaced.
  */
 #ifndef QUORATE_QDEVICE_VOTER_VOTER_H
 #define QUORATE_QDEVICE_VOTER_VOTER_H
@@ -19,7 +20,7 @@
 #include <sys/types.h>
 
 #include "common/base/err.h"
-#include "qdevice/logic/voting.h"
+#include "qdevice/logic/voter/voting.h"
 
 struct voter {
     pid_t pid;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The shell around qdevice/logic/supervisor.h: the sockets, processes and timer with which the device tells
- * the voter what to cast, and replaces it.
+ * The shell around qdevice/logic/voter/supervisor.h: the sockets, processes and timer with which the
+ * device tells the voter what to cast, and replaces it.
  */
 #ifndef QUORATE_QDEVICE_VOTER_WATCH_H
 #define QUORATE_QDEVICE_VOTER_WATCH_H
@@ -13,7 +13,7 @@
 
 #include "common/base/err.h"
 #include "common/os/loop_timer.h"
-#include "qdevice/logic/supervisor.h"
+#include "qdevice/logic/voter/supervisor.h"
 #include "qdevice/voter/voter.h"
 
 struct voter_watch_handlers {

@@ -9,7 +9,7 @@
 #ifndef QUORATE_TESTS_FUZZ_AGENT_MODEL_H
 #define QUORATE_TESTS_FUZZ_AGENT_MODEL_H
 
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 #include "tests/sim/sockets.h"
 
 #define AGENT_MODEL_ECHOES 4096 /* the most echoes in one session */

@@ -16,7 +16,7 @@
 
 #include "common/base/array.h"
 #include "common/base/printable.h"
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 #include "qdevice/settings.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -9,8 +9,8 @@
 
 #include "common/base/array.h"
 #include "common/base/buf.h"
-#include "qdevice/logic/command_line.h"
-#include "qdevice/logic/device_config.h"
+#include "qdevice/logic/config/command_line.h"
+#include "qdevice/logic/config/device_config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -77,13 +77,13 @@ PUBLIC = {
         "owner.h",
     ),
     "qdevice/logic/": (
-        "agent.h",
-        "command_line.h",
-        "device_config.h",
-        "keys.h",
-        "supervisor.h",
+        "agent/agent.h",
+        "config/command_line.h",
+        "config/device_config.h",
+        "config/keys.h",
         "timing.h",
-        "voting.h",
+        "voter/supervisor.h",
+        "voter/voting.h",
     ),
 }
 INSIDES = re.compile(r"(_internal|machine)\.h$")

@@ -9,7 +9,7 @@
 #ifndef QUORATE_TESTS_SIM_SOCKETS_H
 #define QUORATE_TESTS_SIM_SOCKETS_H
 
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 /* A lookup, an attempt or a connection. */
 struct open_socket {

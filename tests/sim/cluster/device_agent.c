@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 #include "tests/sim/cluster/attempts.h"
 #include "tests/sim/cluster/check_rights.h"
 #include "tests/sim/cluster/core.h"

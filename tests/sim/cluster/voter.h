@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Simulates the voter process, which runs next to our real agent and can outlive it. It uses the real logic
- * (qdevice/logic/voting.c), learns of rings by itself, and acts up to hold_ms late.
+ * (qdevice/logic/voter/voting.c), learns of rings by itself, and acts up to hold_ms late.
  *
  * A node has room for two voters, because an orphaned one may still be running when a new device starts.
  */

@@ -15,8 +15,8 @@
 
 #include "common/wire/framer.h"
 #include "common/wire/wire.h"
-#include "qdevice/logic/agent.h"
-#include "qdevice/logic/voting.h"
+#include "qdevice/logic/agent/agent.h"
+#include "qdevice/logic/voter/voting.h"
 #include "qnetd/logic/arbiter.h"
 #include "tests/sim/cluster/schedule.h"
 #include "tests/sim/prng.h"

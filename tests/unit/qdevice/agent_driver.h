@@ -7,7 +7,7 @@
 #ifndef QUORATE_TESTS_UNIT_QDEVICE_AGENT_DRIVER_H
 #define QUORATE_TESTS_UNIT_QDEVICE_AGENT_DRIVER_H
 
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 #define AGENT_DRIVER_OUTPUT_SIZE 8192
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "qdevice/logic/command_line.h"
+#include "qdevice/logic/config/command_line.h"
 #include "tests/unit/support/unit.h"
 
 /* Returns the parsed arguments in brackets, as in "[ls][-l]", or "error N" if the text is invalid. */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "qdevice/logic/device_config.h"
+#include "qdevice/logic/config/device_config.h"
 #include "tests/unit/support/unit.h"
 
 #define NET "quorum.device.net."

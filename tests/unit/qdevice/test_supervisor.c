@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Tests when the voter is replaced, and when the core counts as hung. */
-#include "qdevice/logic/supervisor.h"
+#include "qdevice/logic/voter/supervisor.h"
 #include "qdevice/logic/timing.h"
 #include "tests/unit/support/unit.h"
 

@@ -4,7 +4,7 @@
  */
 #include <stdio.h>
 
-#include "qdevice/logic/voting.h"
+#include "qdevice/logic/voter/voting.h"
 #include "tests/unit/support/unit.h"
 
 #define START_MS 1000

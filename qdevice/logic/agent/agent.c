@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include <sys/param.h>
 
 #include "common/base/alloc.h"
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 struct agent *agent_new(void)
 {

@@ -5,7 +5,7 @@
  * has a sentence for each code.
  */
 #include "common/base/cause.h"
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 static enum cause_vote vote_code(const struct agent *a, const struct agent_status *status)
 {

@@ -3,12 +3,12 @@
  * Reads the node list from the keys nodelist.node.POSITION.NAME (docs/spec/qdevice-daemon.md section 5.2).
  * Pure.
  */
-#ifndef QUORATE_QDEVICE_LOGIC_NODE_KEYS_H
-#define QUORATE_QDEVICE_LOGIC_NODE_KEYS_H
+#ifndef QUORATE_QDEVICE_LOGIC_CONFIG_NODE_KEYS_H
+#define QUORATE_QDEVICE_LOGIC_CONFIG_NODE_KEYS_H
 
 #include "common/base/err.h"
 #include "common/wire/wire.h"
-#include "qdevice/logic/keys.h"
+#include "qdevice/logic/config/keys.h"
 
 /*
  * Lists all configured nodes in order of appearance, without duplicate IDs. The caller owns the array.

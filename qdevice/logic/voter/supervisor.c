@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/logic/supervisor.h"
+#include "qdevice/logic/voter/supervisor.h"
 
 #include <sys/param.h>
 

@@ -3,10 +3,10 @@
  * Internal interface of the agent's files in qdevice/logic. A step handles one event, and `now_ms`, `random`
  * and `out` are valid only during it.
  */
-#ifndef QUORATE_QDEVICE_LOGIC_AGENT_MACHINE_H
-#define QUORATE_QDEVICE_LOGIC_AGENT_MACHINE_H
+#ifndef QUORATE_QDEVICE_LOGIC_AGENT_AGENT_MACHINE_H
+#define QUORATE_QDEVICE_LOGIC_AGENT_AGENT_MACHINE_H
 
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 /* The limit on unanswered echoes. It is higher than the number of echoes that are sent during one lease. */
 #define ECHOES_MAX 32

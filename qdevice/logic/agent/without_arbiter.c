@@ -16,7 +16,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 /* A hung core is noticed this long after it has stopped, at the latest (supervisor.h). */
 #define HUNG_NOTICED_MS 5000

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/logic/command_line.h"
+#include "qdevice/logic/config/command_line.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

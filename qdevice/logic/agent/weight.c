@@ -6,7 +6,7 @@
  * resource managers stop and start services. So a ring gets the newest weight from before it formed. It keeps
  * that weight, also for an arbiter that has restarted, so that a later change never moves the vote.
  */
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 bool weight_equal(struct wire_weight one, struct wire_weight other)
 {

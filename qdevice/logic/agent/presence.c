@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/printable.h"
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 /*
  * How long the warning about a duplicate node lasts. If the duplicate is still running, the arbiter reports

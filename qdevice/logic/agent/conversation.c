@@ -9,7 +9,7 @@
 
 #include "common/base/alloc.h"
 #include "common/base/printable.h"
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 static const struct wire_bytes all_we_know = {NULL, 1};
 

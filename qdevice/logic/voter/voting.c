@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/logic/voting.h"
+#include "qdevice/logic/voter/voting.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -2,7 +2,7 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 static struct agent_action *add_action(struct agent *a, enum agent_action_type type)
 {

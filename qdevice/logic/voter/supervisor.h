@@ -22,13 +22,13 @@
  *
  * While votequorum refuses the voter's polls, the device is registered again, at most once a second.
  */
-#ifndef QUORATE_QDEVICE_LOGIC_SUPERVISOR_H
-#define QUORATE_QDEVICE_LOGIC_SUPERVISOR_H
+#ifndef QUORATE_QDEVICE_LOGIC_VOTER_SUPERVISOR_H
+#define QUORATE_QDEVICE_LOGIC_VOTER_SUPERVISOR_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "qdevice/logic/voting.h"
+#include "qdevice/logic/voter/voting.h"
 
 enum supervisor_event_type {
     SUPERVISOR_EV_COMMAND, /* the agent has a new `command`; the supervisor numbers it */

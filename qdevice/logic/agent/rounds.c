@@ -24,7 +24,7 @@
 
 #include "common/base/array.h"
 #include "common/base/well_known.h"
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 /*
  * A refused certificate stays refused until an administrator acts, and a handshake every second would cost

@@ -7,7 +7,7 @@
 #include <sys/param.h>
 
 #include "common/base/printable.h"
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 /* At shutdown, wait at most this long for the voter to withdraw the vote. */
 #define STOP_TIMEOUT_MS 2000

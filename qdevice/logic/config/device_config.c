@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/logic/device_config.h"
+#include "qdevice/logic/config/device_config.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,8 +13,8 @@
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
-#include "qdevice/logic/command_line.h"
-#include "qdevice/logic/node_keys.h"
+#include "qdevice/logic/config/command_line.h"
+#include "qdevice/logic/config/node_keys.h"
 
 #define NET "quorum.device.net."
 #define HEURISTICS "quorum.device.heuristics."

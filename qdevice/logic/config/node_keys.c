@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/logic/node_keys.h"
+#include "qdevice/logic/config/node_keys.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -23,14 +23,14 @@
  * A poll is refused if the device is not registered. The voter reports that and keeps trying; the daemon
  * registers the device again (supervisor.h).
  */
-#ifndef QUORATE_QDEVICE_LOGIC_VOTING_H
-#define QUORATE_QDEVICE_LOGIC_VOTING_H
+#ifndef QUORATE_QDEVICE_LOGIC_VOTER_VOTING_H
+#define QUORATE_QDEVICE_LOGIC_VOTER_VOTING_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "common/wire/wire.h"
-#include "qdevice/logic/agent.h"
+#include "qdevice/logic/agent/agent.h"
 
 #define VOTING_NEVER AGENT_NEVER
 

@@ -9,7 +9,7 @@
  * with the first verdict, with any change of the members, or with this process. Until then every arbiter that
  * is reached is told which nodes are off, so that its first verdict is not a refusal.
  */
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 static bool is_listed(const struct agent *a, uint64_t node_id)
 {

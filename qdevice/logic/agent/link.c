@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 /*
  * A new TCP connection needs four round trips to renew the vote: PREINIT, TLS, INIT and the node lists. The

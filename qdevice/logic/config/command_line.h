@@ -7,8 +7,8 @@
  * pair of quotes is an empty argument. Nothing is expanded. An unterminated quote is an error, whereas
  * upstream's device runs the command anyway (docs/spec/defects.md, device 20).
  */
-#ifndef QUORATE_QDEVICE_LOGIC_COMMAND_LINE_H
-#define QUORATE_QDEVICE_LOGIC_COMMAND_LINE_H
+#ifndef QUORATE_QDEVICE_LOGIC_CONFIG_COMMAND_LINE_H
+#define QUORATE_QDEVICE_LOGIC_CONFIG_COMMAND_LINE_H
 
 #include <stddef.h>
 

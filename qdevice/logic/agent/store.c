@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 #define RETRY_MS 10000
 

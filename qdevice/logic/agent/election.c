@@ -28,7 +28,7 @@
 #include <stdio.h>
 
 #include "common/base/hash.h"
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 #define VERSION 2
 #define MESSAGE_SIZE 42

@@ -48,8 +48,8 @@
  * (docs/spec/qdevice-daemon.md sections 9 to 13 describe the upstream device, qnet-protocol.md section 11
  * what arbiters expect.)
  */
-#ifndef QUORATE_QDEVICE_LOGIC_AGENT_H
-#define QUORATE_QDEVICE_LOGIC_AGENT_H
+#ifndef QUORATE_QDEVICE_LOGIC_AGENT_AGENT_H
+#define QUORATE_QDEVICE_LOGIC_AGENT_AGENT_H
 
 #include <stdbool.h>
 #include <stddef.h>

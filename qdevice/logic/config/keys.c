@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/logic/keys.h"
+#include "qdevice/logic/config/keys.h"
 
 #include <stdlib.h>
 #include <string.h>

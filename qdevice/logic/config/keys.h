@@ -4,8 +4,8 @@
  * tests, read by device_config.c. Keys keep the order in which they were added (cmap's own order, which is
  * that of the node list).
  */
-#ifndef QUORATE_QDEVICE_LOGIC_KEYS_H
-#define QUORATE_QDEVICE_LOGIC_KEYS_H
+#ifndef QUORATE_QDEVICE_LOGIC_CONFIG_KEYS_H
+#define QUORATE_QDEVICE_LOGIC_CONFIG_KEYS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "qdevice/logic/agent_machine.h"
+#include "qdevice/logic/agent/agent_machine.h"
 
 /* Updates the status and the condition. If the host's lookup has failed too, they give both problems. */
 static void publish(struct agent *a)

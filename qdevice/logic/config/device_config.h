@@ -6,15 +6,15 @@
  * A configuration is accepted or refused as a whole. The error names the key, its value and what is allowed,
  * and the daemon then keeps the previous configuration (docs/spec/defects.md, device 2).
  */
-#ifndef QUORATE_QDEVICE_LOGIC_DEVICE_CONFIG_H
-#define QUORATE_QDEVICE_LOGIC_DEVICE_CONFIG_H
+#ifndef QUORATE_QDEVICE_LOGIC_CONFIG_DEVICE_CONFIG_H
+#define QUORATE_QDEVICE_LOGIC_CONFIG_DEVICE_CONFIG_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "common/base/err.h"
-#include "qdevice/logic/agent.h"
-#include "qdevice/logic/keys.h"
+#include "qdevice/logic/agent/agent.h"
+#include "qdevice/logic/config/keys.h"
 
 #define DEVICE_CONFIG_ERR_SIZE 512
 #define HEURISTICS_EXECS_MAX 32 /* default of the setting heuristics_max_execs */
