@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "common/base/err.h"
-#include "qdevice/logic/agent/agent.h"
+#include "qdevice/logic/agent/contract.h"
 #include "qdevice/logic/config/keys.h"
 
 #define DEVICE_CONFIG_ERR_SIZE 512

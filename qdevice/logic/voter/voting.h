@@ -30,7 +30,7 @@
 #include <stdint.h>
 
 #include "common/wire/wire.h"
-#include "qdevice/logic/agent/agent.h"
+#include "qdevice/logic/agent/contract.h"
 
 #define VOTING_NEVER AGENT_NEVER
 
