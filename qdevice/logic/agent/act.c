@@ -9,7 +9,7 @@ static struct agent_action *add_action(struct agent *a, enum agent_action_type t
     struct agent_action *action = actions_add(a->out);
 
     action->type = type;
-    action->conn = a->conn;
+    action->conn = a->link.conn;
     return action;
 }
 
@@ -26,7 +26,7 @@ void agent_act_resolve(struct agent *a, uint64_t conn)
     struct agent_action *action = add_action(a, AGENT_ACT_RESOLVE);
 
     action->conn = conn;
-    action->host = a->host;
+    action->host = a->rounds.host;
 }
 
 void agent_act_connect(struct agent *a, const struct attempt *attempt)
@@ -62,12 +62,12 @@ void agent_act_cast(struct agent *a, bool poll)
 {
     struct agent_action *action = add_action(a, AGENT_ACT_CAST);
 
-    action->cast = a->cast;
+    action->cast = a->cast.vote;
     action->poll = poll;
-    action->ring_id = a->cast_ring;
-    action->until_ms = a->cast_until_ms;
-    action->next_ring_until_ms = a->cast_next_ring_until_ms;
-    action->sequence = a->cast_sequence;
+    action->ring_id = a->cast.ring;
+    action->until_ms = a->cast.until_ms;
+    action->next_ring_until_ms = a->cast.next_ring_until_ms;
+    action->sequence = a->cast.sequence;
 }
 
 void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_ms)
@@ -75,13 +75,13 @@ void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_
     struct agent_action *action = add_action(a, AGENT_ACT_HEURISTICS);
 
     action->run = run;
-    action->sequence = a->run_sequence;
+    action->sequence = a->heuristics.sequence;
     action->timeout_ms = timeout_ms;
 }
 
 void agent_act_store(struct agent *a)
 {
-    add_action(a, AGENT_ACT_STORE)->stored = &a->storing;
+    add_action(a, AGENT_ACT_STORE)->stored = &a->store.writing;
 }
 
 void agent_act_join(struct agent *a)

@@ -13,11 +13,11 @@ struct agent *agent_new(void)
 {
     struct agent *a = q_calloc(1, sizeof(*a));
 
-    a->link = AGENT_IDLE;
+    a->link.state = AGENT_IDLE;
     a->rounds.next_ms = AGENT_NEVER;
-    a->cast = AGENT_CAST_NOTHING;
-    a->cast_until_ms = AGENT_NEVER;
-    a->undecided_until_ms = AGENT_NEVER;
+    a->cast.vote = AGENT_CAST_NOTHING;
+    a->cast.until_ms = AGENT_NEVER;
+    a->verdict.undecided_until_ms = AGENT_NEVER;
     return a;
 }
 
@@ -38,9 +38,9 @@ void agent_free(struct agent *agent)
     if (agent == NULL)
         return;
     free_config(agent);
-    node_set_fini(&agent->members);
+    node_set_fini(&agent->core.members);
     node_set_fini(&agent->election.group);
-    free(agent->quorum_nodes);
+    free(agent->core.quorum_nodes);
     free(agent);
 }
 
@@ -126,16 +126,16 @@ static void on_config(struct agent *a, const struct agent_config *config)
     a->configured = true;
     if (other_pace)
         /* Votequorum's timeout for the device has changed. Poll now, and at the new rate from here on. */
-        a->cast_again = true;
+        a->cast.must_repeat = true;
     if (other_hosts) {
-        a->granted_host = AGENT_HOSTS_MAX; /* the saved indexes refer to the old list of hosts */
-        a->host = a->peer.host = 0;
+        a->verdict.host = AGENT_HOSTS_MAX; /* the saved indexes refer to the old list of hosts */
+        a->rounds.host = a->link.peer.host = 0;
         rounds_forget_addresses(a);
         problem_clear(a);
     }
-    heuristics_off = heuristics_off && a->heuristics != WIRE_HEURISTICS_UNDEFINED;
+    heuristics_off = heuristics_off && a->heuristics.result != WIRE_HEURISTICS_UNDEFINED;
     if (heuristics_off)
-        a->heuristics = WIRE_HEURISTICS_UNDEFINED;
+        a->heuristics.result = WIRE_HEURISTICS_UNDEFINED;
     if (restart != NULL) {
         link_restart(a, restart);
         return;
@@ -155,8 +155,8 @@ static void on_config(struct agent *a, const struct agent_config *config)
  */
 static void follow_token(struct agent *a)
 {
-    if (a->link == AGENT_READY && a->stated.lease_ms != a->config.timing.lease_ms && !a->in_sync &&
-        a->config.node_count > 1 && a->members.count >= a->config.node_count)
+    if (a->link.state == AGENT_READY && a->request.stated.lease_ms != a->config.timing.lease_ms &&
+        !a->core.in_sync && a->config.node_count > 1 && a->core.members.count >= a->config.node_count)
         link_restart(a, "the ring's timeouts have changed");
 }
 
@@ -164,20 +164,20 @@ static void follow_token(struct agent *a)
 
 static void on_nodelist(struct agent *a, const struct agent_event *event)
 {
-    bool first = !a->has_ring;
+    bool first = !a->core.has_ring;
     struct node_set former = {0};
 
     if (!first)
-        node_set_move(&former, &a->members);
-    node_set_assign(&a->members, event->u.nodelist.members, event->u.nodelist.member_count);
-    a->has_ring = true;
-    a->ring = event->u.nodelist.ring_id;
+        node_set_move(&former, &a->core.members);
+    node_set_assign(&a->core.members, event->u.nodelist.members, event->u.nodelist.member_count);
+    a->core.has_ring = true;
+    a->core.ring = event->u.nodelist.ring_id;
     rounds_forget_refusals(a);
     weight_on_ring(a);
     without_arbiter_on_ring(a, &former);
     node_set_fini(&former);
     vote_on_ring(a);
-    a->in_sync = true;
+    a->core.in_sync = true;
     if (first) {
         link_leave(a, false); /* a connection may still be open for on_core_lost()'s report */
         link_begin(a);
@@ -186,9 +186,8 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
         conversation_membership_list(a);
         return;
     }
-    a->run_pending = true;
-    a->run = AGENT_RUN_MEMBERSHIP;
-    a->run_sequence++;
+    a->heuristics.is_running = true;
+    a->heuristics.sequence++;
     agent_act_heuristics(a, AGENT_RUN_MEMBERSHIP, 0);
 }
 
@@ -196,19 +195,20 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
 {
     struct wire_node_info *nodes = copy_nodes(event->u.quorum.nodes, event->u.quorum.node_count);
 
-    free(a->quorum_nodes);
-    a->quorum_nodes = nodes;
-    a->quorum_node_count = event->u.quorum.node_count;
-    a->has_quorum = true;
-    a->quorate = event->u.quorum.quorate;
-    a->in_sync = false;
+    free(a->core.quorum_nodes);
+    a->core.quorum_nodes = nodes;
+    a->core.quorum_node_count = event->u.quorum.node_count;
+    a->core.has_quorum = true;
+    a->core.quorate = event->u.quorum.quorate;
+    a->core.in_sync = false;
     /*
      * Poll again if the quorum contradicts our vote. Upstream's votequorum may have restored an earlier state
      * of the device from a message that was delivered late (docs/spec/observed.md). That can bring a
      * withdrawn vote back, or remove the present vote.
      */
-    if ((a->quorate && a->cast == AGENT_CAST_NO) || (!a->quorate && a->cast == AGENT_CAST_YES))
-        a->cast_again = true;
+    if ((a->core.quorate && a->cast.vote == AGENT_CAST_NO) ||
+        (!a->core.quorate && a->cast.vote == AGENT_CAST_YES))
+        a->cast.must_repeat = true;
     conversation_quorum_list(a);
 }
 
@@ -224,23 +224,23 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
  */
 static void on_core_lost(struct agent *a, bool ended)
 {
-    bool was_quorate = a->has_quorum && a->quorate;
-    bool must_report = a->extended_s > 0 && !(ended && a->lists_sent);
+    bool was_quorate = a->core.has_quorum && a->core.quorate;
+    bool must_report = a->extended.seconds > 0 && !(ended && a->request.lists_sent);
 
     extended_limit(a, 0, "corosync has stopped");
     if (must_report)
         conversation_state(a);
-    a->quorate = false;
+    a->core.quorate = false;
     /* Report the loss of quorum, because our arbiter waits for that report after a NACK. */
     if (ended && was_quorate)
         conversation_quorum_list(a);
-    if (a->has_ring)
+    if (a->core.has_ring)
         link_leave(a, ended);
-    a->has_ring = false;
-    a->has_quorum = false;
-    a->in_sync = false;
-    a->run_pending = false;
-    a->session = 0;
+    a->core.has_ring = false;
+    a->core.has_quorum = false;
+    a->core.in_sync = false;
+    a->heuristics.is_running = false;
+    a->session.number = 0;
     agent_act_note(a, LOG_WARNING, "lost the connection to corosync; waiting for it");
     vote_on_core_lost(a);
     if (must_report)
@@ -249,21 +249,21 @@ static void on_core_lost(struct agent *a, bool ended)
 
 static void on_core_hung(struct agent *a, bool hung)
 {
-    if (a->hung == hung)
+    if (a->core.hung == hung)
         return;
-    a->hung = hung;
+    a->core.hung = hung;
     if (hung) {
         without_arbiter_on_hung(a);
         agent_act_condition(a, CONDITION_COROSYNC_HUNG, LOG_WARNING,
                             "corosync does not answer (it hangs, or the machine is overloaded): leaving the "
                             "arbiter until it does, so that the other nodes need not wait for this one");
-        if (a->has_ring)
+        if (a->core.has_ring)
             link_leave(a, false);
         return;
     }
     agent_act_note(a, LOG_NOTICE, "corosync answers again");
     agent_act_resolved(a, CONDITION_COROSYNC_HUNG);
-    if (a->has_ring)
+    if (a->core.has_ring)
         link_return(a);
 }
 
@@ -273,23 +273,24 @@ static void on_heuristics(struct agent *a, const struct agent_event *event)
 {
     enum agent_run run = event->u.heuristics.run;
     enum wire_heuristics result = event->u.heuristics.result;
-    bool changed = a->heuristics != result;
+    bool changed = a->heuristics.result != result;
 
-    if (run != AGENT_RUN_REGULAR && (!a->run_pending || event->u.heuristics.sequence != a->run_sequence))
+    if (run != AGENT_RUN_REGULAR &&
+        (!a->heuristics.is_running || event->u.heuristics.sequence != a->heuristics.sequence))
         return;
-    if (run == AGENT_RUN_REGULAR && a->run_pending)
+    if (run == AGENT_RUN_REGULAR && a->heuristics.is_running)
         return; /* outdated: a newer run is under way */
     if (!a->config.heuristics_active)
         result = WIRE_HEURISTICS_UNDEFINED;
-    a->heuristics_by_run[run] = result;
-    a->heuristics = result;
+    a->heuristics.by_run[run] = result;
+    a->heuristics.result = result;
     if (run == AGENT_RUN_REGULAR) {
         if (changed)
             conversation_heuristics(a);
         return;
     }
-    a->run_pending = false;
-    if (a->link == AGENT_READY && !a->lists_sent)
+    a->heuristics.is_running = false;
+    if (a->link.state == AGENT_READY && !a->request.lists_sent)
         conversation_first_lists(a);
     else if (run == AGENT_RUN_MEMBERSHIP)
         conversation_membership_list(a);
@@ -299,7 +300,7 @@ static void on_heuristics(struct agent *a, const struct agent_event *event)
 
 static void dispatch(struct agent *a, const struct agent_event *event)
 {
-    bool is_about_connection = a->link != AGENT_IDLE && event->conn == a->conn;
+    bool is_about_connection = a->link.state != AGENT_IDLE && event->conn == a->link.conn;
 
     switch (event->type) {
     case AGENT_EV_CONFIG:
@@ -374,12 +375,12 @@ static void dispatch(struct agent *a, const struct agent_event *event)
     case AGENT_EV_SHUTDOWN:
         if (event->u.stopping != NULL)
             (void)conversation_fields(a, fields_of("stopping=%s", event->u.stopping).line);
-        if (!a->shutting_down)
+        if (!a->shutdown.has_begun)
             vote_begin_stop(a);
         return;
     case AGENT_EV_TIME:
         vote_on_time(a);
-        if (!a->shutting_down)
+        if (!a->shutdown.has_begun)
             link_on_time(a);
         return;
     }
@@ -409,13 +410,13 @@ void agent_step(struct agent *agent, const struct agent_event *event, struct act
 
 uint64_t agent_deadline_ms(const struct agent *agent)
 {
-    uint64_t link = agent->shutting_down ? AGENT_NEVER : link_deadline_ms(agent);
+    uint64_t link = agent->shutdown.has_begun ? AGENT_NEVER : link_deadline_ms(agent);
     uint64_t vote = vote_deadline_ms(agent);
     uint64_t store = store_deadline_ms(agent);
     uint64_t election = election_deadline_ms(agent);
     uint64_t first = MIN(link, vote);
 
-    if (agent->stopped)
+    if (agent->shutdown.is_done)
         return AGENT_NEVER;
     first = MIN(first, store);
     return MIN(first, election);
@@ -424,48 +425,50 @@ uint64_t agent_deadline_ms(const struct agent *agent)
 void agent_get_status(const struct agent *agent, struct agent_status *status)
 {
     const struct agent *a = agent;
-    bool current = wire_ring_id_equal(a->verdict_ring, a->ring);
+    bool current = wire_ring_id_equal(a->verdict.ring, a->core.ring);
 
     memset(status, 0, sizeof(*status));
-    status->link = a->link != AGENT_IDLE ? a->link : a->rounds.phase;
-    status->host = a->host;
-    status->secured = a->secured;
-    status->arbiter_is_ours = a->ours;
-    status->arbiter_knows_kap = a->knows_kap;
-    status->connected_ms = a->connected_ms;
-    status->answered_ms = a->answered_ms;
-    status->lease_until_ms = a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0;
+    status->link = a->link.state != AGENT_IDLE ? a->link.state : a->rounds.phase;
+    status->host = a->rounds.host;
+    status->secured = a->link.secured;
+    status->arbiter_is_ours = a->session.ours;
+    status->arbiter_knows_kap = a->conversation.knows_kap;
+    status->connected_ms = a->session.connected_ms;
+    status->answered_ms = a->session.answered_ms;
+    status->lease_until_ms = a->verdict.vote == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0;
     status->next_attempt_ms = status->link == AGENT_IDLE ? a->rounds.next_ms : 0;
-    status->cast = a->cast;
-    status->verdict = current ? a->verdict : WIRE_VOTE_UNDEFINED;
-    status->in_sync = a->in_sync;
-    status->ring_id = a->ring;
-    status->members = &a->members;
-    status->quorate = a->quorate;
-    status->quorum_nodes = a->quorum_nodes;
-    status->quorum_node_count = a->quorum_node_count;
-    status->heuristics = a->heuristics;
-    status->heuristics_membership = a->heuristics_by_run[AGENT_RUN_MEMBERSHIP];
-    status->heuristics_connect = a->heuristics_by_run[AGENT_RUN_CONNECT];
-    status->heuristics_regular = a->heuristics_by_run[AGENT_RUN_REGULAR];
-    status->weight = a->weighing.now;
-    status->weights = a->link == AGENT_READY && status->weight.is_known && a->weighing.all.count > 0
-                          ? &a->weighing.all
-                          : NULL;
-    status->stored = a->stored;
-    status->store_failed = a->store_failed;
-    status->available_s = a->link == AGENT_READY ? a->available_s : 0;
-    status->extended_s = a->extended_s;
-    status->extended_until_ms = a->extended_until_ms;
-    status->waits_for = a->link == AGENT_READY && status->verdict == WIRE_VOTE_NACK ? a->waits_for : 0;
-    status->waits_until_ms = a->waits_until_ms;
-    status->off_outcome = a->override.outcome;
-    status->elected = a->elected;
+    status->cast = a->cast.vote;
+    status->verdict = current ? a->verdict.vote : WIRE_VOTE_UNDEFINED;
+    status->in_sync = a->core.in_sync;
+    status->ring_id = a->core.ring;
+    status->members = &a->core.members;
+    status->quorate = a->core.quorate;
+    status->quorum_nodes = a->core.quorum_nodes;
+    status->quorum_node_count = a->core.quorum_node_count;
+    status->heuristics = a->heuristics.result;
+    status->heuristics_membership = a->heuristics.by_run[AGENT_RUN_MEMBERSHIP];
+    status->heuristics_connect = a->heuristics.by_run[AGENT_RUN_CONNECT];
+    status->heuristics_regular = a->heuristics.by_run[AGENT_RUN_REGULAR];
+    status->weight = a->weight.now;
+    status->weights =
+        a->link.state == AGENT_READY && status->weight.is_known && a->conversation.weights.count > 0
+            ? &a->conversation.weights
+            : NULL;
+    status->stored = a->store.on_disk;
+    status->store_failed = a->store.has_failed;
+    status->available_s = a->link.state == AGENT_READY ? a->conversation.available_s : 0;
+    status->extended_s = a->extended.seconds;
+    status->extended_until_ms = a->extended.until_ms;
+    status->waits_for =
+        a->link.state == AGENT_READY && status->verdict == WIRE_VOTE_NACK ? a->extended.waits_for : 0;
+    status->waits_until_ms = a->extended.waits_until_ms;
+    status->off_outcome = a->confirm_off.outcome;
+    status->elected = a->election.is_elected;
     status->promised = election_has_promised(a);
     without_arbiter_explain(a, status->without_arbiter, sizeof(status->without_arbiter));
     vote_explain(a, status->why, sizeof(status->why));
-    status->presence = a->link == AGENT_READY ? a->presence : "";
-    status->presence_ms = a->presence_ms;
+    status->presence = a->link.state == AGENT_READY ? a->presence.seen : "";
+    status->presence_ms = a->presence.seen_ms;
     cause_of_vote(a, status);
-    status->election_is_blocked = election_blocker(a) != NULL && !a->elected;
+    status->election_is_blocked = election_blocker(a) != NULL && !a->election.is_elected;
 }

@@ -25,7 +25,7 @@
  * What is cast (YES always ends with the lease; "ride" = the arbiter is ours and honours the lease):
  *
  *   situation                              | cast
- *   start, no verdict yet                  | nothing; NO once the first attempt to reach an arbiter has failed
+ *   start, no verdict yet                  | nothing; NO once the first attempt to connect has failed
  *   READY, verdict ACK for the ring        | YES
  *   READY, verdict NACK for the ring       | NO
  *   READY, new ring, no verdict yet        | nothing (votequorum waits), NO when the lease ends or the

@@ -7,293 +7,7 @@
 #define QUORATE_QDEVICE_LOGIC_AGENT_AGENT_MACHINE_H
 
 #include "qdevice/logic/agent/agent.h"
-
-/* The limit on unanswered echoes. It is higher than the number of echoes that are sent during one lease. */
-#define ECHOES_MAX 32
-/* The size of a connection problem's text, with room left for the sentence that quotes it. */
-#define PROBLEM_SIZE (AGENT_TEXT_SIZE - 96)
-/* The size of the arbiter's reason, with room left for the sentence that quotes it. */
-#define REASON_SIZE (AGENT_TEXT_SIZE - 48)
-
-struct echo {
-    uint32_t seq;
-    uint64_t sent_ms;
-};
-
-/* The message that a device sends to the other devices. election.c describes its fields. */
-struct election_state {
-    uint8_t flags;
-    uint32_t partner;
-    uint32_t favourite;
-    uint64_t proposal;
-    uint64_t promise;
-    uint64_t released;
-    uint64_t ended;
-};
-
-struct election {
-    bool has_joined;       /* AGENT_ACT_JOIN has been emitted */
-    struct node_set group; /* the nodes whose devices are in the process group */
-    uint32_t partner;      /* the other node in the latest two-node configuration, or 0 */
-    bool knows_peer;
-    struct election_state peer; /* the partner's newest message; all zero unless knows_peer */
-    struct election_state announced;
-    bool must_repeat;  /* send our state even if it has not changed */
-    uint64_t proposal; /* the number with which this node proposes itself, or 0 */
-    uint64_t proposal_count;
-    uint64_t reached_ms; /* when the arbiter was last connected, or when the device started */
-    /* A new ring has ended this node's extended lease, and neither node has had an ACK for its ring since. */
-    bool was_holder;
-    bool has_logged_message;
-    bool has_logged_failure;
-};
-
-struct weighing {
-    bool has_measured;
-    struct wire_weight now; /* the latest weight; unknown while the probe fails */
-    struct wire_weight newest_known;
-    bool is_promoted;           /* the last successful probe saw a promoted resource */
-    uint64_t failing_since_ms;  /* when the weight last became unknown */
-    struct wire_weight of_ring; /* the weight that every report of the present ring carries */
-    struct wire_weight told;    /* the value of `now` that the arbiter was last sent */
-    struct wire_weights all;    /* all nodes' weights, as the arbiter sent them in this session */
-};
-
-/* The newest confirmation that nodes are off (confirm_off.c). */
-struct override {
-    struct wire_numbers nodes;
-    enum agent_off_outcome outcome;
-    uint32_t seq; /* the sequence number of the request to the arbiter; 0 if not sent in this session */
-    bool is_forced;
-};
-
-/* An unbroken series of attempts that have failed because of a certificate (rounds.c). */
-struct agent_refusals {
-    uint32_t addresses; /* how many addresses of the present host have refused */
-    uint32_t hosts;     /* how many hosts have refused in a row; a host counts again in each round */
-    uint64_t since_ms;  /* when the first of these hosts refused */
-    bool is_pausing;    /* rounds.next_ms is the end of a long pause */
-};
-
-/* One address of one of the configured hosts. */
-struct endpoint {
-    size_t host;
-    struct agent_address address;
-};
-
-struct known_address {
-    struct agent_address address;
-    bool is_due;        /* the host's present round has yet to try this address */
-    uint64_t answer_ms; /* how long its last attempt took to be accepted or refused; 0 if it was neither */
-};
-
-struct lookup {
-    uint64_t conn;
-    uint64_t began_ms;
-};
-
-struct known_host {
-    struct known_address addresses[AGENT_ADDRESSES_MAX]; /* from the last successful lookup */
-    uint32_t count;
-    struct lookup lookups[AGENT_LOOKUPS_MAX]; /* the running lookups, the oldest first */
-    size_t lookup_count;
-};
-
-/* A TCP connection that has not been answered yet. Its address is always a known one. */
-struct attempt {
-    uint64_t conn;
-    struct endpoint to;
-    uint64_t began_ms;
-    uint64_t overdue_ms; /* when the round stops waiting for this attempt; AGENT_NEVER after that */
-};
-
-/* The search for an address that answers (rounds.c). */
-struct rounds {
-    enum agent_link phase; /* IDLE between two rounds, then RESOLVING, then CONNECTING */
-    /*
-     * Depending on the phase: when the pause ends, when to go on without the lookup, or when the next address
-     * may be tried. AGENT_NEVER while the rounds are stopped.
-     */
-    uint64_t next_ms;
-    uint32_t first_address; /* the index at which this round began */
-    struct known_host hosts[AGENT_HOSTS_MAX];
-    struct attempt attempts[AGENT_ATTEMPTS_MAX]; /* the oldest first */
-    size_t attempt_count;
-    uint64_t last_conn;   /* the number of the newest lookup or attempt */
-    uint32_t pause_ms;    /* the next pause between rounds, before jitter */
-    uint32_t failed;      /* how many rounds in a row have failed */
-    bool has_asked_again; /* a winner has already been turned down for a new lookup */
-    struct agent_refusals refusals;
-};
-
-/* How far a failed attempt has got, in ascending order. */
-enum problem_rank {
-    PROBLEM_NONE,       /* there is no problem, or a lookup has removed its address */
-    PROBLEM_NO_ROUTE,   /* the network has reported an error */
-    PROBLEM_SILENCE,    /* nothing has come back, or there is no address to try */
-    PROBLEM_NO_ARBITER, /* a host has answered, but not as an arbiter */
-    PROBLEM_ANSWER      /* an arbiter has answered */
-};
-
-/* Why no arbiter can be reached (problem.c). */
-struct problem {
-    char text[PROBLEM_SIZE]; /* the whole explanation, or "" */
-    enum obstacle obstacle;
-    bool is_refusal; /* the arbiter refuses this node */
-    enum problem_rank rank;
-    struct endpoint at;
-    char detail[PROBLEM_SIZE];          /* what went wrong at that endpoint */
-    char lookups[AGENT_HOSTS_MAX][160]; /* why each host's latest lookup has failed, or "" */
-};
-
-struct agent {
-    /* The configuration. The agent owns these copies. */
-    bool configured;
-    struct agent_config config; /* do not use its pointers, but the copies below */
-    char *cluster_name;
-    char *hosts[AGENT_HOSTS_MAX];
-    struct wire_node_info *nodes;
-
-    /* What the core says. */
-    bool hung; /* the core does not answer, so the agent stays disconnected from the arbiter */
-    bool has_ring;
-    bool in_sync;
-    struct wire_ring_id ring;
-    struct node_set members;
-    bool has_quorum;
-    bool quorate;
-    struct wire_node_info *quorum_nodes;
-    uint32_t quorum_node_count;
-
-    /* The connection to the arbiter (link.c). */
-    enum agent_link link;   /* AGENT_IDLE without a connection, otherwise AGENT_PREINIT or later */
-    uint64_t conn;          /* the number of the present or latest connection */
-    struct endpoint peer;   /* where that connection leads */
-    size_t host;            /* the host of the connection, or else of the present or next round */
-    size_t granted_host;    /* the host whose verdict is in force */
-    uint64_t step_until_ms; /* the deadline for the present step of the handshake */
-    /* Before the first session: until when votequorum may wait for it. 0 once an attempt has failed. */
-    uint64_t first_wait_until_ms;
-    struct rounds rounds;
-    struct problem problem;
-    bool is_failing; /* there has been a problem since the last working session */
-    bool has_certificate;
-    bool secured;
-    bool ours;
-    uint64_t group; /* the etcd group of the present or latest arbiter; 0 for a single arbiter */
-    bool knows_kap;
-    bool lists_sent;
-    uint64_t connected_ms;
-    uint64_t answered_ms;
-    uint32_t slow_answers; /* how many answers in a row have been slow, up to link.c's SLOW_ANSWERS */
-    uint64_t session;      /* counts READY sessions */
-
-    /* Sequence numbers and echoes. */
-    uint32_t seq;
-    uint64_t init_sent_ms;
-    struct timing stated;                /* the times that the newest INIT announced */
-    struct wire_device_state told_state; /* the device state that the arbiter was last sent */
-    struct wire_numbers told_ended;      /* the ended leases that the arbiter was last sent */
-    bool init_pending;                   /* INIT waits until another arbiter's vote has been withdrawn */
-    uint32_t echo_seq;
-    struct echo echoes[ECHOES_MAX];
-    uint32_t echo_count;
-    uint64_t echo_due_ms;
-    /* The lease in this session. Our arbiter may honour less than the device has stated. */
-    uint32_t lease_ms;
-    /* When this session's lease ends: lease_ms after the newest answered request was sent. */
-    uint64_t heard_until_ms;
-
-    /* The arbiter's latest verdict (vote.c). */
-    enum wire_vote verdict; /* ACK, NACK or undefined */
-    struct wire_ring_id verdict_ring;
-    uint64_t verdict_session;
-    uint64_t verdict_group;
-    /* When the lease from an earlier session ends. The vote can outlast a lost connection until then. */
-    uint64_t ride_until_ms;
-    /*
-     * When the arbiter announces a new decision, the lease is no longer renewed, and ends at this time.
-     * Otherwise this is AGENT_NEVER.
-     */
-    uint64_t undecided_until_ms;
-    /* When to stop waiting for a verdict on the present ring, and cast NO. */
-    uint64_t verdict_deadline_ms;
-    char reason[REASON_SIZE]; /* the arbiter's explanation, made printable */
-    char cause[FIELDS_SIZE];  /* the arbiter's explanation, as a line of fields */
-    uint64_t cause_ms;        /* when `cause` arrived */
-
-    /* The ring of the newest verdict if that was an ACK, even after its lease has ended. Otherwise zero. */
-    struct wire_ring_id acked_ring;
-
-    /* The state file (store.c). */
-    struct agent_stored stored;   /* what the file holds */
-    struct agent_stored to_store; /* what the file should hold */
-    struct agent_stored storing;  /* what is being written, while is_storing */
-    bool is_storing;
-    bool store_failed;
-    uint64_t store_retry_ms;
-
-    /* Voting without the arbiter. */
-    uint32_t extended_s; /* the whole length of the extended lease; 0: none */
-    uint64_t extended_until_ms;
-    uint64_t extended_session; /* only answers in this session renew the extended lease */
-    uint32_t available_s;      /* see agent_status.available_s */
-    bool elected;
-    struct election election;
-    /*
-     * When a node that has left our ring must have noticed the split too. An elected node does not cast YES
-     * before then. 0 if there is nothing to wait for.
-     */
-    uint64_t peer_notices_ms;
-    /* When the voter's permission to cast YES without the arbiter was last renewed. */
-    uint64_t renewed_ms;
-    /* The voter's permission has expired, so a NO must be cast before the next YES. */
-    bool lapsed;
-    uint32_t waits_for; /* see agent_status.waits_for */
-    uint64_t waits_until_ms;
-    struct override override;
-
-    /* What the voter was told last. */
-    enum agent_cast cast;
-    struct wire_ring_id cast_ring;
-    uint64_t cast_until_ms;
-    uint64_t cast_next_ring_until_ms;
-    uint64_t cast_sequence;
-    uint64_t polled_sequence; /* the newest command that asked for a poll */
-    uint64_t done_sequence;   /* the newest command that the voter has carried out */
-    /* Poll even if nothing has changed, since votequorum may have lost the vote (docs/spec/observed.md). */
-    bool cast_again;
-    /* A VOTE_INFO is to be confirmed as soon as the voter has carried out the present command. */
-    bool confirm_pending;
-    uint32_t confirm_seq;
-    enum wire_vote confirm_vote;
-
-    /* What the device and the arbiter tell each other for status (presence.c). */
-    char about_host[FIELDS_SIZE];
-    bool about_host_sent; /* the present about_host has been sent in this session */
-    char presence[FIELDS_SIZE];
-    uint64_t presence_ms;
-    uint64_t duplicate_until_ms; /* when the warning about a duplicate node expires, or 0 */
-
-    /* Heuristics. */
-    uint64_t run_sequence;
-    bool run_pending;
-    enum agent_run run;
-    enum wire_heuristics heuristics;
-    enum wire_heuristics heuristics_by_run[3];
-
-    struct weighing weighing;
-
-    bool shutting_down;
-    bool stopped;
-    bool stop_pending;      /* the withdrawal of the vote is under way */
-    uint64_t stop_until_ms; /* when to stop even if the withdrawal is not complete */
-
-    uint64_t now_ms;
-    uint32_t random;
-    struct actions *out;
-    struct wire_message message; /* scratch space for outgoing messages */
-};
+#include "qdevice/logic/agent/state.h"
 
 /* ---- act.c ---- */
 void agent_act_send(struct agent *a, const struct wire_message *message);
@@ -343,10 +57,10 @@ void problem_clear(struct agent *a);
 
 /* ---- rounds.c: lookups and TCP attempts ---- */
 bool endpoint_equal(const struct endpoint *one, const struct endpoint *other);
-/* Each of these resets the backoff, and starts a round for a->host: at once, or after the shortest pause. */
+/* Each of these resets the backoff, and starts a round: at once, or after the shortest pause. */
 void rounds_start(struct agent *a);
 void rounds_start_after_pause(struct agent *a);
-/* Resets the backoff, and starts a round without a lookup, in which a->peer comes last. */
+/* Resets the backoff, and starts a round without a lookup, in which a->link.peer comes last. */
 void rounds_start_at_next_address(struct agent *a);
 /* Continues the round whose winner has failed. */
 void rounds_resume(struct agent *a);
@@ -433,7 +147,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
                      struct wire_bytes reason);
 /* Handles VOTE_INFO, a verdict that is to be confirmed. */
 void vote_on_info(struct agent *a, const struct wire_message *message);
-/* Handles a new ring (a->ring), to which the previous ring's verdict does not apply. */
+/* Handles a new ring (a->core.ring), to which the previous ring's verdict does not apply. */
 void vote_on_ring(struct agent *a);
 /* Works out what is to be cast now, and tells the voter if that has changed. Called at the end of every
  * step. */
@@ -475,14 +189,14 @@ void vote_explain(const struct agent *a, char *text, size_t size);
 
 /* ---- weight.c: what this node's services weigh ---- */
 void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted);
-/* Chooses the weight to report with a new ring. Call it before a->in_sync is set for that ring. */
+/* Chooses the weight to report with a new ring. Call it before a->core.in_sync is set for that ring. */
 void weight_on_ring(struct agent *a);
 bool weight_equal(struct wire_weight one, struct wire_weight other);
 
 /* ---- store.c: what is kept on disk ---- */
 void store_on_restored(struct agent *a, const struct agent_stored *stored, bool damaged);
 void store_on_stored(struct agent *a, bool ok);
-/* Writes a->to_store if it differs from the disk. Called at the end of every step. */
+/* Writes a->store.wanted if it differs from the disk. Called at the end of every step. */
 void store_update(struct agent *a);
 uint64_t store_deadline_ms(const struct agent *a);
 /* Returns whether a change is queued behind an earlier write. It would be lost if the device stopped now. */

@@ -21,10 +21,11 @@ static bool is_listed(const struct agent *a, uint64_t node_id)
 
 static const char *check_force(const struct agent *a, const struct wire_numbers *nodes)
 {
-    if (a->link == AGENT_READY)
+    if (a->link.state == AGENT_READY)
         return "The arbiter can be reached, so quorum need not be forced";
     for (uint32_t i = 0; i < a->config.node_count; i++)
-        if (!node_set_has(&a->members, a->nodes[i].node_id) && !wire_numbers_have(nodes, a->nodes[i].node_id))
+        if (!node_set_has(&a->core.members, a->nodes[i].node_id) &&
+            !wire_numbers_have(nodes, a->nodes[i].node_id))
             return "Quorum can be forced only if all missing nodes are confirmed off";
     if (election_has_promised(a) && !election_is_promised_to(a, nodes))
         return "This node has promised the vote to a node that is not among those named";
@@ -35,27 +36,27 @@ const char *agent_check_confirm_off(const struct agent *agent, const struct agen
 {
     const struct agent *a = agent;
 
-    if (!a->has_ring || a->hung)
+    if (!a->core.has_ring || a->core.hung)
         return "Corosync does not answer, so it is not known which nodes are in the ring";
     for (uint32_t i = 0; i < request->nodes.count; i++) {
         uint32_t node_id = (uint32_t)request->nodes.values[i];
 
-        if (node_set_has(&a->members, node_id))
+        if (node_set_has(&a->core.members, node_id))
             return "That node is not off: it is a member of the ring";
         /* Also accept a node that is no longer in the node list, if this node is still waiting for it. */
-        if (!is_listed(a, node_id) && node_id != a->waits_for && node_id != a->to_store.promised_to &&
-            !fields_has_id(a->cause, "current", node_id))
+        if (!is_listed(a, node_id) && node_id != a->extended.waits_for &&
+            node_id != a->store.wanted.promised_to && !fields_has_id(a->verdict.cause, "current", node_id))
             return "The cluster has no such node";
     }
     if (request->force)
         return check_force(a, &request->nodes);
-    return a->link == AGENT_READY ? NULL : "The arbiter cannot be reached. Try again";
+    return a->link.state == AGENT_READY ? NULL : "The arbiter cannot be reached. Try again";
 }
 
 static void take_effect(struct agent *a)
 {
-    a->override.outcome = AGENT_OFF_DONE;
-    if (election_is_promised_to(a, &a->override.nodes))
+    a->confirm_off.outcome = AGENT_OFF_DONE;
+    if (election_is_promised_to(a, &a->confirm_off.nodes))
         election_on_confirm_off(a);
 }
 
@@ -66,17 +67,17 @@ void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *req
     for (uint32_t i = 0; i < request->nodes.count; i++)
         agent_act_note(a, LOG_WARNING, "an administrator has confirmed that node %u is off",
                        (uint32_t)request->nodes.values[i]);
-    if (!a->override.is_forced) /* a forced vote's list already has all missing nodes */
-        a->override.nodes = request->nodes;
-    a->override.seq = 0;
-    if (a->link == AGENT_READY && a->ours) {
-        a->override.outcome = AGENT_OFF_PENDING;
+    if (!a->confirm_off.is_forced) /* a forced vote's list already has all missing nodes */
+        a->confirm_off.nodes = request->nodes;
+    a->confirm_off.seq = 0;
+    if (a->link.state == AGENT_READY && a->session.ours) {
+        a->confirm_off.outcome = AGENT_OFF_PENDING;
         return;
     }
     take_effect(a);
-    if (!request->force || a->override.is_forced)
+    if (!request->force || a->confirm_off.is_forced)
         return;
-    a->override.is_forced = true;
+    a->confirm_off.is_forced = true;
     agent_act_condition(
         a, CONDITION_VOTE_FORCED, LOG_CRIT,
         "An administrator has forced quorum without the arbiter, so nothing prevents split brain. "
@@ -85,25 +86,26 @@ void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *req
 
 bool agent_is_forced(const struct agent *a)
 {
-    return a->override.is_forced;
+    return a->confirm_off.is_forced;
 }
 
 bool confirm_off_is_due(const struct agent *a)
 {
-    return (a->override.outcome == AGENT_OFF_PENDING || a->override.is_forced) && a->override.seq == 0;
+    return (a->confirm_off.outcome == AGENT_OFF_PENDING || a->confirm_off.is_forced) &&
+           a->confirm_off.seq == 0;
 }
 
 void confirm_off_on_reply(struct agent *a, const struct wire_message *message)
 {
     const struct wire_numbers *running = &message->u.set_option.off;
 
-    if (a->override.outcome != AGENT_OFF_PENDING || !wire_has(message, WIRE_TLV_MSG_SEQ_NUMBER) ||
-        message->seq != a->override.seq)
+    if (a->confirm_off.outcome != AGENT_OFF_PENDING || !wire_has(message, WIRE_TLV_MSG_SEQ_NUMBER) ||
+        message->seq != a->confirm_off.seq)
         return;
     if ((message->present & WIRE_HAS_OFF) == 0) {
-        a->override.outcome = AGENT_OFF_UNANSWERED;
+        a->confirm_off.outcome = AGENT_OFF_UNANSWERED;
     } else if (running->count > 0) {
-        a->override.outcome = AGENT_OFF_RUNNING;
+        a->confirm_off.outcome = AGENT_OFF_RUNNING;
         agent_act_note(a, LOG_WARNING,
                        "the confirmation is refused: the arbiter knows that node %u is running",
                        (uint32_t)running->values[0]);
@@ -114,16 +116,16 @@ void confirm_off_on_reply(struct agent *a, const struct wire_message *message)
 
 void confirm_off_on_session_end(struct agent *a)
 {
-    a->override.seq = 0;
-    if (a->override.outcome == AGENT_OFF_PENDING)
-        a->override.outcome = AGENT_OFF_UNANSWERED;
+    a->confirm_off.seq = 0;
+    if (a->confirm_off.outcome == AGENT_OFF_PENDING)
+        a->confirm_off.outcome = AGENT_OFF_UNANSWERED;
 }
 
 void confirm_off_expire(struct agent *a, const char *why)
 {
-    if (!a->override.is_forced)
+    if (!a->confirm_off.is_forced)
         return;
-    a->override.is_forced = false;
+    a->confirm_off.is_forced = false;
     agent_act_note(a, LOG_NOTICE, "the vote is no longer forced: %s", why);
     agent_act_resolved(a, CONDITION_VOTE_FORCED);
 }
@@ -135,6 +137,6 @@ void confirm_off_expire(struct agent *a, const char *why)
 void confirm_off_on_members(struct agent *a)
 {
     confirm_off_expire(a, "the members have changed");
-    if (a->override.outcome == AGENT_OFF_PENDING)
-        a->override.outcome = AGENT_OFF_UNANSWERED;
+    if (a->confirm_off.outcome == AGENT_OFF_PENDING)
+        a->confirm_off.outcome = AGENT_OFF_UNANSWERED;
 }

@@ -20,7 +20,7 @@ static struct wire_message *begin(struct agent *a, enum wire_type type, uint64_t
 
     m->type = type;
     m->present = present | WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER);
-    m->seq = ++a->seq;
+    m->seq = ++a->request.seq;
     return m;
 }
 
@@ -28,18 +28,18 @@ static struct wire_message *begin(struct agent *a, enum wire_type type, uint64_t
 
 static struct wire_device_state present_state(const struct agent *a)
 {
-    bool owes_report = a->run_pending || !a->lists_sent;
+    bool owes_report = a->heuristics.is_running || !a->request.lists_sent;
 
-    return (struct wire_device_state){.stored = a->stored.agreement,
+    return (struct wire_device_state){.stored = a->store.on_disk.agreement,
                                       .setting_s = a->config.without_arbiter_s,
                                       .device_timeout_ms = a->config.timing.device_timeout_ms,
                                       .ring_change_ms = a->config.timing.ring_change_ms,
                                       .heuristics_ms = owes_report ? a->config.heuristics_ms : 0,
                                       .promised = election_has_promised(a),
-                                      .elected = a->elected,
-                                      .forced = a->override.is_forced,
+                                      .elected = a->election.is_elected,
+                                      .forced = a->confirm_off.is_forced,
                                       .stale_waits = a->config.stale_waits,
-                                      .promoted = a->weighing.is_promoted};
+                                      .promoted = a->weight.is_promoted};
 }
 
 void conversation_preinit(struct agent *a)
@@ -56,9 +56,9 @@ void conversation_preinit(struct agent *a)
 void conversation_init(struct agent *a)
 {
     link_begin_step(a, AGENT_INIT);
-    a->init_pending = false;
+    a->vote.init_pending = false;
     vote_on_introduction(a);
-    if (!a->init_pending)
+    if (!a->vote.init_pending)
         conversation_send_init(a);
 }
 
@@ -66,19 +66,19 @@ void conversation_send_init(struct agent *a)
 {
     struct wire_message *m;
 
-    a->init_pending = false;
-    a->init_sent_ms = a->now_ms;
+    a->vote.init_pending = false;
+    a->request.init_sent_ms = a->now_ms;
     m = begin(a, WIRE_INIT,
               WIRE_HAS(WIRE_TLV_SUPPORTED_MESSAGES) | WIRE_HAS(WIRE_TLV_SUPPORTED_OPTIONS) |
                   WIRE_HAS(WIRE_TLV_NODE_ID) | WIRE_HAS(WIRE_TLV_DECISION_ALGORITHM) |
                   WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) | WIRE_HAS(WIRE_TLV_TIE_BREAKER) |
                   WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_LEASE | WIRE_HAS_INSTANCE | WIRE_HAS_DEVICE_STATE);
-    a->stated = a->config.timing;
-    a->told_state = present_state(a);
-    a->told_state.claim = (uint8_t)vote_claim(a);
-    m->u.init.state = a->told_state;
-    m->u.init.state.extended_s = a->now_ms < a->extended_until_ms ? a->extended_s : 0;
-    m->u.init.state.extended_number = a->to_store.lease_number;
+    a->request.stated = a->config.timing;
+    a->request.told_state = present_state(a);
+    a->request.told_state.claim = (uint8_t)vote_claim(a);
+    m->u.init.state = a->request.told_state;
+    m->u.init.state.extended_s = a->now_ms < a->extended.until_ms ? a->extended.seconds : 0;
+    m->u.init.state.extended_number = a->store.wanted.lease_number;
     m->u.init.instance = a->config.instance;
     m->u.init.node_id = a->config.node_id;
     m->u.init.node_name =
@@ -88,7 +88,7 @@ void conversation_send_init(struct agent *a)
     m->u.init.algorithm = a->config.algorithm;
     m->u.init.heartbeat_ms = a->config.timing.heartbeat_ms;
     m->u.init.tie_breaker = a->config.tie_breaker;
-    m->u.init.ring_id = a->ring;
+    m->u.init.ring_id = a->core.ring;
     m->u.init.lease = (struct wire_lease){a->config.timing.lease_ms, a->config.timing.hold_ms};
     m->u.init.supported_messages = all_we_know;
     m->u.init.supported_options = all_we_know;
@@ -99,7 +99,7 @@ static void on_preinit_reply(struct agent *a, const struct wire_message *message
 {
     enum wire_tls_supported offered = message->u.preinit_reply.tls_supported;
 
-    if (a->link != AGENT_PREINIT || message->seq != a->seq) {
+    if (a->link.state != AGENT_PREINIT || message->seq != a->request.seq) {
         link_drop(a, OBSTACLE_UNKNOWN, "unexpected PREINIT_REPLY");
         return;
     }
@@ -112,7 +112,7 @@ static void on_preinit_reply(struct agent *a, const struct wire_message *message
      * Refuse a downgrade: an attacker on the path could offer no TLS, and then grant every partition the
      * vote.
      */
-    if (a->config.tls == DEVICE_TLS_ON && offered == WIRE_TLS_UNSUPPORTED && a->has_certificate) {
+    if (a->config.tls == DEVICE_TLS_ON && offered == WIRE_TLS_UNSUPPORTED && a->link.has_certificate) {
         link_drop(a, OBSTACLE_TLS_OFF_THERE,
                   "it offers no TLS, but this node has a certificate: start it with TLS, or set "
                   "quorum.device.net.tls: off, which lets anyone on the path forge votes");
@@ -191,10 +191,10 @@ static void on_init_refused(struct agent *a, enum wire_error error)
 /* Renews the leases, because the arbiter has answered a request that was sent at sent_ms. */
 static void heard(struct agent *a, uint64_t sent_ms)
 {
-    uint64_t until = sent_ms + a->lease_ms;
+    uint64_t until = sent_ms + a->session.lease_ms;
 
-    if (until > a->heard_until_ms)
-        a->heard_until_ms = until;
+    if (until > a->session.heard_until_ms)
+        a->session.heard_until_ms = until;
     link_on_round_trip(a, a->now_ms - sent_ms);
     extended_on_answer(a);
 }
@@ -203,47 +203,47 @@ void conversation_echo(struct agent *a)
 {
     struct wire_message *m = &a->message;
 
-    if (a->echo_count < ECHOES_MAX) {
-        a->echoes[a->echo_count++] = (struct echo){++a->echo_seq, a->now_ms};
+    if (a->session.echo_count < ECHOES_MAX) {
+        a->session.echoes[a->session.echo_count++] = (struct echo){++a->session.echo_seq, a->now_ms};
         m->type = WIRE_ECHO_REQUEST;
         m->present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER);
-        m->seq = a->echo_seq;
+        m->seq = a->session.echo_seq;
         agent_act_send(a, m);
     }
-    a->echo_due_ms = a->now_ms + a->config.timing.echo_ms;
+    a->session.echo_due_ms = a->now_ms + a->config.timing.echo_ms;
 }
 
 static void become_ready(struct agent *a, const struct wire_message *message)
 {
     const struct wire_init_reply *reply = &message->u.init_reply;
-    const char *how = a->secured ? " over TLS" : " in plain text";
+    const char *how = a->link.secured ? " over TLS" : " in plain text";
 
     link_on_ready(a);
-    a->session++;
-    a->connected_ms = a->now_ms;
-    a->answered_ms = 0;
-    a->ours = (message->present & WIRE_HAS_LEASE) != 0;
-    a->group = reply->group;
-    a->knows_kap = lists_u16(reply->supported_options, WIRE_TLV_KEEP_ACTIVE_PARTITION);
-    a->lists_sent = false;
-    a->reason[0] = '\0';
-    a->presence[0] = '\0';
-    a->about_host_sent = false;
-    a->available_s = 0;
-    a->weighing.told = (struct wire_weight){0};
-    a->weighing.all.count = 0;
-    a->told_ended.count = 0;
-    a->echo_count = 0;
-    a->echo_seq = 0;
-    a->heard_until_ms = 0;
-    a->lease_ms = a->stated.lease_ms;
-    if (a->ours && reply->lease.lease_ms < a->lease_ms)
-        a->lease_ms = reply->lease.lease_ms;
-    heard(a, a->init_sent_ms);
-    if (!a->ours)
+    a->session.number++;
+    a->session.connected_ms = a->now_ms;
+    a->session.answered_ms = 0;
+    a->session.ours = (message->present & WIRE_HAS_LEASE) != 0;
+    a->session.group = reply->group;
+    a->conversation.knows_kap = lists_u16(reply->supported_options, WIRE_TLV_KEEP_ACTIVE_PARTITION);
+    a->request.lists_sent = false;
+    a->verdict.reason[0] = '\0';
+    a->presence.seen[0] = '\0';
+    a->presence.about_host_sent = false;
+    a->conversation.available_s = 0;
+    a->request.told_weight = (struct wire_weight){0};
+    a->conversation.weights.count = 0;
+    a->request.told_ended.count = 0;
+    a->session.echo_count = 0;
+    a->session.echo_seq = 0;
+    a->session.heard_until_ms = 0;
+    a->session.lease_ms = a->request.stated.lease_ms;
+    if (a->session.ours && reply->lease.lease_ms < a->session.lease_ms)
+        a->session.lease_ms = reply->lease.lease_ms;
+    heard(a, a->request.init_sent_ms);
+    if (!a->session.ours)
         extended_limit(a, 0, "this arbiter does not honour leases");
-    agent_act_note(a, LOG_NOTICE, "arbiter %s: connected%s%s", a->hosts[a->host], how,
-                   a->ours ? "; it honours leases" : "");
+    agent_act_note(a, LOG_NOTICE, "arbiter %s: connected%s%s", a->hosts[a->rounds.host], how,
+                   a->session.ours ? "; it honours leases" : "");
     conversation_echo(a);
 }
 
@@ -251,7 +251,7 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
 {
     const struct wire_init_reply *reply = &message->u.init_reply;
 
-    if (a->link != AGENT_INIT || a->init_pending || message->seq != a->seq) {
+    if (a->link.state != AGENT_INIT || a->vote.init_pending || message->seq != a->request.seq) {
         link_drop(a, OBSTACLE_UNKNOWN, "unexpected INIT_REPLY");
         return;
     }
@@ -279,14 +279,14 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
      * Reconnect if INIT claimed that this node is casting the vote, and that is no longer true. Another
      * arbiter of the group may have served the cluster in the meantime (qnetd/logic/extended.c).
      */
-    if (reply->group != 0 && a->told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
+    if (reply->group != 0 && a->request.told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
         vote_claim(a) != WIRE_CLAIM_SOLE_HOLDER) {
         link_drop(a, OBSTACLE_UNKNOWN, "it answered only after this node had lost the vote");
         return;
     }
     /* Without a core, this connection only reports the end of a lease: see on_core_lost() in agent.c. */
-    if (!a->has_ring) {
-        begin(a, WIRE_SET_OPTION, WIRE_HAS_ENDED)->u.set_option.ended = a->to_store.ended;
+    if (!a->core.has_ring) {
+        begin(a, WIRE_SET_OPTION, WIRE_HAS_ENDED)->u.set_option.ended = a->store.wanted.ended;
         agent_act_send(a, &a->message);
         return;
     }
@@ -295,16 +295,15 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
         conversation_first_lists(a);
         return;
     }
-    if (a->run_pending) /* the heuristics already run for a new ring, and that result will do */
+    if (a->heuristics.is_running) /* the heuristics already run for a new ring, and that result will do */
         return;
     /* Report the previous heuristics result, because the running lease could end during a new run. */
-    if (vote_resumes(a) && a->heuristics != WIRE_HEURISTICS_UNDEFINED) {
+    if (vote_resumes(a) && a->heuristics.result != WIRE_HEURISTICS_UNDEFINED) {
         conversation_first_lists(a);
         return;
     }
-    a->run_pending = true;
-    a->run = AGENT_RUN_CONNECT;
-    a->run_sequence++;
+    a->heuristics.is_running = true;
+    a->heuristics.sequence++;
     agent_act_heuristics(a, AGENT_RUN_CONNECT, 0);
 }
 
@@ -319,11 +318,11 @@ static void send_node_list(struct agent *a, enum wire_node_list_type type, uint6
     if (count > WIRE_NODES_MAX)
         count = WIRE_NODES_MAX;
     list->list_type = type;
-    list->ring_id = a->ring;
+    list->ring_id = a->core.ring;
     list->config_version = a->config.config_version;
-    list->quorate = a->quorate;
-    list->heuristics = type == WIRE_LIST_MEMBERSHIP ? a->heuristics : WIRE_HEURISTICS_UNDEFINED;
-    list->weight = a->weighing.of_ring;
+    list->quorate = a->core.quorate;
+    list->heuristics = type == WIRE_LIST_MEMBERSHIP ? a->heuristics.result : WIRE_HEURISTICS_UNDEFINED;
+    list->weight = a->weight.of_ring;
     list->node_count = count;
     if (count > 0)
         memcpy(list->nodes, nodes, count * sizeof(*nodes));
@@ -336,17 +335,18 @@ static void send_node_list(struct agent *a, enum wire_node_list_type type, uint6
  */
 static void send_endings(struct agent *a)
 {
-    uint64_t present = (wire_numbers_equal(&a->told_ended, &a->to_store.ended) ? 0 : WIRE_HAS_ENDED) |
-                       (confirm_off_is_due(a) ? WIRE_HAS_OFF : 0);
+    uint64_t present =
+        (wire_numbers_equal(&a->request.told_ended, &a->store.wanted.ended) ? 0 : WIRE_HAS_ENDED) |
+        (confirm_off_is_due(a) ? WIRE_HAS_OFF : 0);
     struct wire_message *m;
 
-    if (!a->ours || present == 0)
+    if (!a->session.ours || present == 0)
         return;
     m = begin(a, WIRE_SET_OPTION, present);
-    m->u.set_option.ended = a->told_ended = a->to_store.ended;
-    m->u.set_option.off = a->override.nodes;
+    m->u.set_option.ended = a->request.told_ended = a->store.wanted.ended;
+    m->u.set_option.off = a->confirm_off.nodes;
     if (confirm_off_is_due(a))
-        a->override.seq = m->seq;
+        a->confirm_off.seq = m->seq;
     agent_act_send(a, m);
 }
 
@@ -358,23 +358,24 @@ static void send_config(struct agent *a, enum wire_node_list_type type)
 
 static void send_membership(struct agent *a)
 {
-    struct wire_node_info *nodes = q_calloc(a->members.count, sizeof(*nodes));
+    struct wire_node_info *nodes = q_calloc(a->core.members.count, sizeof(*nodes));
     uint64_t present = WIRE_HAS(WIRE_TLV_RING_ID);
 
-    for (uint32_t i = 0; i < a->members.count; i++)
-        nodes[i].node_id = a->members.ids[i];
-    if (a->heuristics != WIRE_HEURISTICS_UNDEFINED)
+    for (uint32_t i = 0; i < a->core.members.count; i++)
+        nodes[i].node_id = a->core.members.ids[i];
+    if (a->heuristics.result != WIRE_HEURISTICS_UNDEFINED)
         present |= WIRE_HAS(WIRE_TLV_HEURISTICS);
-    if (a->ours && a->weighing.of_ring.is_known)
+    if (a->session.ours && a->weight.of_ring.is_known)
         present |= WIRE_HAS_WEIGHT;
     send_endings(a);
-    send_node_list(a, WIRE_LIST_MEMBERSHIP, present, nodes, a->members.count);
+    send_node_list(a, WIRE_LIST_MEMBERSHIP, present, nodes, a->core.members.count);
     free(nodes);
 }
 
 static void send_quorum(struct agent *a)
 {
-    send_node_list(a, WIRE_LIST_QUORUM, WIRE_HAS(WIRE_TLV_QUORATE), a->quorum_nodes, a->quorum_node_count);
+    send_node_list(a, WIRE_LIST_QUORUM, WIRE_HAS(WIRE_TLV_QUORATE), a->core.quorum_nodes,
+                   a->core.quorum_node_count);
 }
 
 static void send_keep_active(struct agent *a)
@@ -387,20 +388,20 @@ static void send_keep_active(struct agent *a)
 
 void conversation_first_lists(struct agent *a)
 {
-    if (a->link != AGENT_READY || a->lists_sent)
+    if (a->link.state != AGENT_READY || a->request.lists_sent)
         return;
-    a->lists_sent = true;
-    if (a->knows_kap)
+    a->request.lists_sent = true;
+    if (a->conversation.knows_kap)
         send_keep_active(a);
     send_config(a, WIRE_LIST_INITIAL_CONFIG);
     send_membership(a);
-    if (a->has_quorum)
+    if (a->core.has_quorum)
         send_quorum(a);
 }
 
 static bool talks(const struct agent *a)
 {
-    return a->link == AGENT_READY && a->lists_sent;
+    return a->link.state == AGENT_READY && a->request.lists_sent;
 }
 
 void conversation_config_list(struct agent *a)
@@ -423,16 +424,16 @@ void conversation_quorum_list(struct agent *a)
 
 void conversation_keep_active(struct agent *a)
 {
-    if (talks(a) && a->knows_kap)
+    if (talks(a) && a->conversation.knows_kap)
         send_keep_active(a);
 }
 
 void conversation_state(struct agent *a)
 {
-    const struct wire_device_state state = present_state(a), *told = &a->told_state;
+    const struct wire_device_state state = present_state(a), *told = &a->request.told_state;
     struct wire_message *m;
 
-    if (!talks(a) || !a->ours)
+    if (!talks(a) || !a->session.ours)
         return;
     send_endings(a);
     if (wire_agreement_equal(state.stored, told->stored) && state.setting_s == told->setting_s &&
@@ -442,7 +443,7 @@ void conversation_state(struct agent *a)
         state.stale_waits == told->stale_waits && state.promoted == told->promoted)
         return;
     m = begin(a, WIRE_SET_OPTION, WIRE_HAS_DEVICE_STATE);
-    m->u.set_option.state = a->told_state = state;
+    m->u.set_option.state = a->request.told_state = state;
     agent_act_send(a, m);
 }
 
@@ -450,16 +451,16 @@ void conversation_weight(struct agent *a)
 {
     struct wire_message *m;
 
-    if (!talks(a) || !a->ours || weight_equal(a->weighing.told, a->weighing.now))
+    if (!talks(a) || !a->session.ours || weight_equal(a->request.told_weight, a->weight.now))
         return;
     m = begin(a, WIRE_SET_OPTION, WIRE_HAS_WEIGHT);
-    m->u.set_option.weight = a->weighing.told = a->weighing.now;
+    m->u.set_option.weight = a->request.told_weight = a->weight.now;
     agent_act_send(a, m);
 }
 
 bool conversation_fields(struct agent *a, const char *line)
 {
-    if (!talks(a) || !a->ours)
+    if (!talks(a) || !a->session.ours)
         return false;
     wire_set_fields(begin(a, WIRE_SET_OPTION, 0), line);
     agent_act_send(a, &a->message);
@@ -470,10 +471,10 @@ void conversation_heuristics(struct agent *a)
 {
     struct wire_message *m;
 
-    if (!talks(a) || a->heuristics == WIRE_HEURISTICS_UNDEFINED)
+    if (!talks(a) || a->heuristics.result == WIRE_HEURISTICS_UNDEFINED)
         return;
     m = begin(a, WIRE_HEURISTICS_CHANGE, WIRE_HAS(WIRE_TLV_HEURISTICS));
-    m->u.heuristics_change.heuristics = a->heuristics;
+    m->u.heuristics_change.heuristics = a->heuristics.result;
     agent_act_send(a, m);
 }
 
@@ -483,17 +484,17 @@ static void on_echo_reply(struct agent *a, uint32_t seq)
 {
     uint32_t kept = 0;
 
-    if (seq > a->echo_seq)
+    if (seq > a->session.echo_seq)
         return; /* we never sent this echo, so do not let it discard the pending ones */
-    for (uint32_t i = 0; i < a->echo_count; i++) {
-        if (a->echoes[i].seq == seq) {
-            heard(a, a->echoes[i].sent_ms);
-            a->answered_ms = a->now_ms;
+    for (uint32_t i = 0; i < a->session.echo_count; i++) {
+        if (a->session.echoes[i].seq == seq) {
+            heard(a, a->session.echoes[i].sent_ms);
+            a->session.answered_ms = a->now_ms;
         }
-        if (a->echoes[i].seq > seq)
-            a->echoes[kept++] = a->echoes[i];
+        if (a->session.echoes[i].seq > seq)
+            a->session.echoes[kept++] = a->session.echoes[i];
     }
-    a->echo_count = kept;
+    a->session.echo_count = kept;
     link_on_answer(a);
 }
 
@@ -502,9 +503,10 @@ static void on_echo_reply(struct agent *a, uint32_t seq)
  */
 static void on_vote(struct agent *a, const struct wire_message *message)
 {
-    if (message->u.vote.reason.size > 0 && wire_ring_id_equal(message->u.vote.ring_id, a->ring)) {
-        printable_text(message->fields.data, message->fields.size, a->cause, sizeof(a->cause));
-        a->cause_ms = a->now_ms;
+    if (message->u.vote.reason.size > 0 && wire_ring_id_equal(message->u.vote.ring_id, a->core.ring)) {
+        printable_text(message->fields.data, message->fields.size, a->verdict.cause,
+                       sizeof(a->verdict.cause));
+        a->verdict.cause_ms = a->now_ms;
     }
     if (message->type == WIRE_VOTE_INFO)
         vote_on_info(a, message);
@@ -525,7 +527,7 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
                   wire_error_text(message->u.server_error.error));
         return;
     }
-    if (!a->has_ring && message->type == WIRE_SET_OPTION_REPLY) {
+    if (!a->core.has_ring && message->type == WIRE_SET_OPTION_REPLY) {
         link_leave(a, false); /* the arbiter knows that the extended lease has ended */
         return;
     }
@@ -541,7 +543,7 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
         on_init_reply(a, message);
         return;
     case WIRE_ECHO_REPLY:
-        if (a->link == AGENT_READY)
+        if (a->link.state == AGENT_READY)
             on_echo_reply(a, message->seq);
         else
             link_drop(a, OBSTACLE_UNKNOWN, "unexpected ECHO_REPLY");
@@ -554,13 +556,13 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
         return;
     case WIRE_SET_OPTION_REPLY:
         if ((message->present & WIRE_HAS_WEIGHTS) != 0)
-            a->weighing.all = message->u.set_option.weights;
+            a->conversation.weights = message->u.set_option.weights;
         if ((message->present & WIRE_HAS_FIELDS) != 0)
             presence_on_fields(a, message->fields);
         if ((message->present & WIRE_HAS_AGREEMENT) != 0)
-            a->to_store.agreement = message->u.set_option.agreement;
+            a->store.wanted.agreement = message->u.set_option.agreement;
         if ((message->present & WIRE_HAS_EXTENDED) != 0)
-            a->available_s = message->u.set_option.extended.seconds;
+            a->conversation.available_s = message->u.set_option.extended.seconds;
         confirm_off_on_reply(a, message);
         return;
     case WIRE_PREINIT:

@@ -51,7 +51,8 @@ static bool is_eligible(const struct agent *a)
 
 static bool ring_is_pair(const struct agent *a)
 {
-    return a->has_ring && a->members.count == 2 && node_set_has(&a->members, a->election.partner);
+    return a->core.has_ring && a->core.members.count == 2 &&
+           node_set_has(&a->core.members, a->election.partner);
 }
 
 static bool peer_is(const struct agent *a, unsigned flag)
@@ -78,13 +79,13 @@ static uint64_t away_at_ms(const struct agent *a)
 
 static bool is_away(const struct agent *a)
 {
-    return a->link != AGENT_READY && a->now_ms >= away_at_ms(a);
+    return a->link.state != AGENT_READY && a->now_ms >= away_at_ms(a);
 }
 
 static bool is_served(const struct agent *a)
 {
-    return a->link == AGENT_READY && a->verdict == WIRE_VOTE_ACK && a->verdict_session == a->session &&
-           wire_ring_id_equal(a->verdict_ring, a->ring);
+    return a->link.state == AGENT_READY && a->verdict.vote == WIRE_VOTE_ACK &&
+           a->verdict.session == a->session.number && wire_ring_id_equal(a->verdict.ring, a->core.ring);
 }
 
 static bool both_are_served(const struct agent *a)
@@ -94,7 +95,7 @@ static bool both_are_served(const struct agent *a)
 
 static bool passes(const struct agent *a)
 {
-    return a->heuristics == WIRE_HEURISTICS_PASS;
+    return a->heuristics.result == WIRE_HEURISTICS_PASS;
 }
 
 static uint32_t own_favourite(const struct agent *a)
@@ -126,25 +127,25 @@ static bool is_preferred(const struct agent *a)
 static void withdraw(struct agent *a, const char *why)
 {
     a->election.proposal = 0;
-    if (!a->elected)
+    if (!a->election.is_elected)
         return;
-    a->elected = false;
+    a->election.is_elected = false;
     /* Stop waiting for a verdict. During a wait, votequorum would keep counting the elected node's YES. */
-    if (a->verdict_deadline_ms > a->now_ms)
-        a->verdict_deadline_ms = a->now_ms;
+    if (a->verdict.deadline_ms > a->now_ms)
+        a->verdict.deadline_ms = a->now_ms;
     agent_act_note(a, LOG_NOTICE, "this node is no longer elected: %s", why);
 }
 
 /* Returns why the proposal must be withdrawn, or NULL if it stands. */
 static const char *why_withdraw(const struct agent *a)
 {
-    const struct election *e = &a->election;
+    const struct election_part *e = &a->election;
 
-    if (a->shutting_down)
+    if (a->shutdown.has_begun)
         return "the device is stopping";
-    if (!a->has_ring)
+    if (!a->core.has_ring)
         return "corosync has stopped";
-    if (a->config.node_count != 2 || (a->members.count > 1 && !ring_is_pair(a)))
+    if (a->config.node_count != 2 || (a->core.members.count > 1 && !ring_is_pair(a)))
         return "the node list has changed";
     if (!is_eligible(a))
         return "quorum.device.net.without_arbiter has changed";
@@ -170,7 +171,8 @@ uint32_t agent_watched_node(const struct agent *agent)
 {
     const struct agent *a = agent;
 
-    return a->elected && ring_is_pair(a) && !a->election.knows_peer && !a->hung && !a->in_sync
+    return a->election.is_elected && ring_is_pair(a) && !a->election.knows_peer && !a->core.hung &&
+                   !a->core.in_sync
                ? a->election.partner
                : 0;
 }
@@ -188,11 +190,11 @@ void election_on_peer_votes(struct agent *a)
  */
 static bool should_propose(const struct agent *a)
 {
-    if (!both_take_part(a) || a->shutting_down || election_has_promised(a))
+    if (!both_take_part(a) || a->shutdown.has_begun || election_has_promised(a))
         return false;
     if (peer_is(a, STOPPING))
         return !both_are_served(a);
-    if (a->election.was_holder && a->link != AGENT_READY)
+    if (a->election.was_holder && a->link.state != AGENT_READY)
         return true;
     return is_away(a) && peer_is(a, AWAY) && is_preferred(a);
 }
@@ -208,7 +210,7 @@ static void propose(struct agent *a)
 
 static void become_elected(struct agent *a)
 {
-    a->elected = true;
+    a->election.is_elected = true;
     agent_act_note(a, LOG_NOTICE,
                    "this node is elected: it keeps quorum without the arbiter, even if node %u fails",
                    a->election.partner);
@@ -218,28 +220,28 @@ static void become_elected(struct agent *a)
 
 bool election_has_promised(const struct agent *a)
 {
-    return a->to_store.promise != 0;
+    return a->store.wanted.promise != 0;
 }
 
 uint32_t election_promised_to(const struct agent *a)
 {
-    return a->to_store.promised_to != 0 ? a->to_store.promised_to : a->election.partner;
+    return a->store.wanted.promised_to != 0 ? a->store.wanted.promised_to : a->election.partner;
 }
 
 static bool promise_is_stored(const struct agent *a)
 {
-    return election_has_promised(a) && a->stored.promise == a->to_store.promise && !a->is_storing &&
-           !a->store_failed;
+    return election_has_promised(a) && a->store.on_disk.promise == a->store.wanted.promise &&
+           !a->store.is_writing && !a->store.has_failed;
 }
 
 static void promise(struct agent *a)
 {
     withdraw(a, "the other node has proposed itself");
     extended_limit(a, 0, "the other node is being elected");
-    a->to_store.promise = a->election.peer.proposal;
-    a->to_store.promised_to = a->election.partner;
+    a->store.wanted.promise = a->election.peer.proposal;
+    a->store.wanted.promised_to = a->election.partner;
     a->election.has_logged_failure = false;
-    a->cast_again = true; /* the promise is announced only once the voter has cast this NO */
+    a->cast.must_repeat = true; /* the promise is announced only once the voter has cast this NO */
     agent_act_note(a, LOG_NOTICE,
                    "this node promises the vote to node %u: from now on it has no quorum without that node",
                    a->election.partner);
@@ -248,8 +250,8 @@ static void promise(struct agent *a)
 /* Ends the promise without waiting for the disk. If that write fails, a restart brings the promise back. */
 static void end_promise(struct agent *a, const char *why)
 {
-    a->to_store.promise = 0;
-    a->to_store.promised_to = 0;
+    a->store.wanted.promise = 0;
+    a->store.wanted.promised_to = 0;
     agent_act_note(a, LOG_NOTICE, "the promise to the other node has ended: %s", why);
 }
 
@@ -261,19 +263,20 @@ static void end_promise(struct agent *a, const char *why)
  */
 static bool has_outgrown_promise(const struct agent *a)
 {
-    uint32_t peer = without_arbiter_peer(a), promised_to = a->to_store.promised_to;
+    uint32_t peer = without_arbiter_peer(a), promised_to = a->store.wanted.promised_to;
 
-    if (!a->has_ring || (peer != 0 && (peer == promised_to || promised_to == 0)))
+    if (!a->core.has_ring || (peer != 0 && (peer == promised_to || promised_to == 0)))
         return false;
     for (uint32_t i = 0; i < a->config.node_count; i++)
-        if (!node_set_has(&a->members, a->nodes[i].node_id))
+        if (!node_set_has(&a->core.members, a->nodes[i].node_id))
             return false;
     return true;
 }
 
 static void log_failure(struct agent *a)
 {
-    if (!a->store_failed || a->stored.promise == a->to_store.promise || a->election.has_logged_failure)
+    if (!a->store.has_failed || a->store.on_disk.promise == a->store.wanted.promise ||
+        a->election.has_logged_failure)
         return;
     a->election.has_logged_failure = true;
     agent_act_note(a, LOG_ERR,
@@ -287,7 +290,7 @@ static void log_failure(struct agent *a)
 bool election_is_promised_to(const struct agent *a, const struct wire_numbers *nodes)
 {
     return election_has_promised(a) &&
-           (a->to_store.promised_to == 0 || wire_numbers_have(nodes, a->to_store.promised_to));
+           (a->store.wanted.promised_to == 0 || wire_numbers_have(nodes, a->store.wanted.promised_to));
 }
 
 /*
@@ -343,10 +346,10 @@ static void send_state(struct agent *a, const struct election_state *state)
 
 static struct election_state own_state(const struct agent *a)
 {
-    const struct election *e = &a->election;
+    const struct election_part *e = &a->election;
     unsigned flags = (is_eligible(a) ? ELIGIBLE : 0) | (is_away(a) ? AWAY : 0) | (is_served(a) ? SERVED : 0) |
-                     (passes(a) ? PASSES : 0) | (a->shutting_down ? STOPPING : 0) |
-                     (a->elected ? ELECTED : 0) | (promise_is_stored(a) ? STORED : 0) |
+                     (passes(a) ? PASSES : 0) | (a->shutdown.has_begun ? STOPPING : 0) |
+                     (a->election.is_elected ? ELECTED : 0) | (promise_is_stored(a) ? STORED : 0) |
                      (e->knows_peer ? 0 : ASKS);
 
     if (!is_eligible(a))
@@ -355,9 +358,9 @@ static struct election_state own_state(const struct agent *a)
                                    .partner = e->partner,
                                    .favourite = own_favourite(a),
                                    .proposal = e->proposal,
-                                   .promise = a->to_store.promise,
+                                   .promise = a->store.wanted.promise,
                                    .released = e->peer.promise != e->proposal ? e->peer.promise : 0,
-                                   .ended = a->extended_s == 0 ? a->to_store.lease_number : 0};
+                                   .ended = a->extended.seconds == 0 ? a->store.wanted.lease_number : 0};
 }
 
 static bool equal(const struct election_state *a, const struct election_state *b)
@@ -373,10 +376,10 @@ static bool equal(const struct election_state *a, const struct election_state *b
  */
 void election_announce(struct agent *a)
 {
-    struct election *e = &a->election;
+    struct election_part *e = &a->election;
     const struct election_state state = own_state(a);
 
-    if (a->stopped || !a->has_ring || e->group.count < 2 || !vote_is_carried_out(a) ||
+    if (a->shutdown.is_done || !a->core.has_ring || e->group.count < 2 || !vote_is_carried_out(a) ||
         (equal(&state, &e->announced) && !e->must_repeat))
         return;
     e->announced = state;
@@ -393,7 +396,7 @@ void election_on_group(struct agent *a, const uint32_t *members, uint32_t member
 
 void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes bytes)
 {
-    struct election *e = &a->election;
+    struct election_part *e = &a->election;
     struct election_state state;
 
     if (node_id == a->config.node_id)
@@ -414,9 +417,9 @@ void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes by
     e->peer = state;
     e->knows_peer = true;
     e->must_repeat = e->must_repeat || peer_is(a, ASKS);
-    if (election_has_promised(a) && state.released == a->to_store.promise && state.proposal == 0)
+    if (election_has_promised(a) && state.released == a->store.wanted.promise && state.proposal == 0)
         end_promise(a, "that node has released it");
-    if (e->proposal != 0 && !a->elected && state.promise == e->proposal && peer_is(a, STORED))
+    if (e->proposal != 0 && !a->election.is_elected && state.promise == e->proposal && peer_is(a, STORED))
         become_elected(a);
 }
 
@@ -425,7 +428,7 @@ void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes by
 /* The partner is remembered when the node list grows, so that the two nodes can still release a promise. */
 void election_on_config(struct agent *a, bool is_first)
 {
-    struct election *e = &a->election;
+    struct election_part *e = &a->election;
     uint32_t partner = without_arbiter_peer(a);
 
     if (is_first)
@@ -439,25 +442,25 @@ void election_on_config(struct agent *a, bool is_first)
 
 void election_update(struct agent *a)
 {
-    struct election *e = &a->election;
+    struct election_part *e = &a->election;
     const char *why;
 
-    if (a->stopped)
+    if (a->shutdown.is_done)
         return;
-    if (a->link == AGENT_READY)
+    if (a->link.state == AGENT_READY)
         e->reached_ms = a->now_ms;
     if (is_served(a) || peer_is(a, SERVED))
         e->was_holder = false;
     /* In a two-node cluster, join whatever the setting is: the other node may need its promise released. */
-    if (!e->has_joined && a->has_ring &&
-        (a->config.node_count == 2 || election_has_promised(a) || a->stored.agreement.seconds > 0)) {
+    if (!e->has_joined && a->core.has_ring &&
+        (a->config.node_count == 2 || election_has_promised(a) || a->store.on_disk.agreement.seconds > 0)) {
         e->has_joined = true;
         agent_act_join(a);
     }
     why = e->proposal != 0 ? why_withdraw(a) : NULL;
     if (why != NULL)
         withdraw(a, why);
-    if (both_take_part(a) && e->peer.proposal != 0 && e->peer.proposal != a->to_store.promise)
+    if (both_take_part(a) && e->peer.proposal != 0 && e->peer.proposal != a->store.wanted.promise)
         promise(a);
     if (election_has_promised(a) && has_outgrown_promise(a))
         end_promise(a, "the node list has changed");
@@ -469,23 +472,24 @@ void election_update(struct agent *a)
 
 bool election_is_handing_over(const struct agent *a)
 {
-    if (!ring_is_pair(a) || a->hung)
+    if (!ring_is_pair(a) || a->core.hung)
         return false;
     if (a->election.peer.promise != 0)
         return true; /* the partner has not yet seen the release of its promise */
-    return both_take_part(a) && !peer_is(a, STOPPING | ELECTED) && !both_are_served(a) && !a->store_failed;
+    return both_take_part(a) && !peer_is(a, STOPPING | ELECTED) && !both_are_served(a) &&
+           !a->store.has_failed;
 }
 
 uint64_t election_deadline_ms(const struct agent *a)
 {
-    return is_eligible(a) && a->link != AGENT_READY && !is_away(a) ? away_at_ms(a) : AGENT_NEVER;
+    return is_eligible(a) && a->link.state != AGENT_READY && !is_away(a) ? away_at_ms(a) : AGENT_NEVER;
 }
 
 /* ---- status ---- */
 
 const char *election_blocker(const struct agent *a)
 {
-    const struct election *e = &a->election;
+    const struct election_part *e = &a->election;
 
     if (!is_eligible(a) || !ring_is_pair(a))
         return NULL;
@@ -495,9 +499,10 @@ const char *election_blocker(const struct agent *a)
         return "the other node's device is not running, or is upstream's";
     if (!peer_is(a, ELIGIBLE))
         return "the other node has a different without_arbiter setting or node list";
-    if (election_has_promised(a) && a->store_failed && a->stored.promise != a->to_store.promise)
+    if (election_has_promised(a) && a->store.has_failed &&
+        a->store.on_disk.promise != a->store.wanted.promise)
         return "this node cannot write its promise to disk; see the log";
-    if (e->proposal != 0 && !a->elected)
+    if (e->proposal != 0 && !a->election.is_elected)
         return "the other node has not stored its promise yet; see its log";
     return NULL;
 }
@@ -510,7 +515,7 @@ void election_explain_promise(const struct agent *a, char *text, size_t size)
         snprintf(text, size,
                  "No: this node promised the vote to another node before the node list changed. Start all "
                  "nodes, or if that node is switched off, run quorate confirm-off NODE");
-    else if (node_set_has(&a->members, partner))
+    else if (node_set_has(&a->core.members, partner))
         snprintf(text, size,
                  "No: this node has promised the vote to node %u, and needs none while both are up", partner);
     else

@@ -20,7 +20,7 @@
 
 bool link_is_in_handshake(const struct agent *a)
 {
-    return a->link != AGENT_IDLE && a->link != AGENT_READY;
+    return a->link.state != AGENT_IDLE && a->link.state != AGENT_READY;
 }
 
 /*
@@ -28,15 +28,16 @@ bool link_is_in_handshake(const struct agent *a)
  */
 static bool works(const struct agent *a)
 {
-    return a->link == AGENT_READY && a->now_ms - a->connected_ms >= a->config.timing.echo_ms;
+    return a->link.state == AGENT_READY && a->now_ms - a->session.connected_ms >= a->config.timing.echo_ms;
 }
 
 /* ---- the end of a connection ---- */
 
-/* Writes to the debug log why the connection ends. The ordinary log has only the furthest attempt. */
+/* Tells the debug log why the connection ends. The ordinary log has only the address that got furthest. */
 static void log_end(struct agent *a, const char *why)
 {
-    agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: ended: %s", a->conn, a->peer.address.text, why);
+    agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: ended: %s", a->link.conn,
+                   a->link.peer.address.text, why);
 }
 
 /* Notes why the present connection ends. */
@@ -46,27 +47,27 @@ static void note_problem(struct agent *a, enum obstacle obstacle, const char *te
 
     if (obstacle == OBSTACLE_NETWORK)
         rank = PROBLEM_SILENCE;
-    else if (obstacle == OBSTACLE_PORT || (obstacle == OBSTACLE_UNKNOWN && a->link == AGENT_PREINIT))
+    else if (obstacle == OBSTACLE_PORT || (obstacle == OBSTACLE_UNKNOWN && a->link.state == AGENT_PREINIT))
         rank = PROBLEM_NO_ARBITER;
     log_end(a, text);
-    problem_note(a, &a->peer, rank, obstacle, text);
+    problem_note(a, &a->link.peer, rank, obstacle, text);
 }
 
 /* Forgets a connection that is closed, and ends its session. */
 static void forget_connection(struct agent *a)
 {
-    if (a->link == AGENT_READY) {
+    if (a->link.state == AGENT_READY) {
         vote_on_session_end(a);
-        a->lists_sent = false;
-        a->connected_ms = 0;
+        a->request.lists_sent = false;
+        a->session.connected_ms = 0;
     }
-    a->link = AGENT_IDLE;
+    a->link.state = AGENT_IDLE;
 }
 
 static void hang_up(struct agent *a, bool clean_shutdown)
 {
-    if (a->link != AGENT_IDLE)
-        agent_act_close(a, a->conn, clean_shutdown);
+    if (a->link.state != AGENT_IDLE)
+        agent_act_close(a, a->link.conn, clean_shutdown);
     forget_connection(a);
 }
 
@@ -96,7 +97,7 @@ void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     note_problem(a, obstacle, text);
-    agent_act_close(a, a->conn, false);
+    agent_act_close(a, a->link.conn, false);
     reconnect(a);
 }
 
@@ -108,7 +109,7 @@ void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
 static bool is_refused_certificate(const struct agent *a, enum obstacle obstacle)
 {
     if (obstacle == OBSTACLE_UNKNOWN)
-        return a->link == AGENT_INIT && a->secured;
+        return a->link.state == AGENT_INIT && a->link.secured;
     return obstacle == OBSTACLE_REFUSED || obstacle == OBSTACLE_EXPIRED_HERE ||
            obstacle == OBSTACLE_EXPIRED_THERE;
 }
@@ -123,10 +124,10 @@ void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *t
     if (is_refused && obstacle == OBSTACLE_UNKNOWN && rounds_have_untried(a)) {
         snprintf(words, sizeof(words), "not accepted (%s); another arbiter may serve this cluster", text);
         note_problem(a, obstacle, words);
-    } else if (is_refused && a->link == AGENT_INIT) {
+    } else if (is_refused && a->link.state == AGENT_INIT) {
         log_end(a, text);
         problem_note_refusal(a, obstacle == OBSTACLE_UNKNOWN ? OBSTACLE_REFUSED : obstacle, text);
-    } else if (a->link == AGENT_SECURING) {
+    } else if (a->link.state == AGENT_SECURING) {
         snprintf(words, sizeof(words), "%s; quorate doctor shows why", text);
         note_problem(a, obstacle, words);
     } else {
@@ -139,7 +140,7 @@ void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *t
 
 void link_leave(struct agent *a, bool clean_shutdown)
 {
-    if (a->link != AGENT_IDLE)
+    if (a->link.state != AGENT_IDLE)
         log_end(a, "this node leaves the arbiter");
     hang_up(a, clean_shutdown);
     rounds_stop(a);
@@ -147,24 +148,24 @@ void link_leave(struct agent *a, bool clean_shutdown)
 
 void link_return(struct agent *a)
 {
-    if (a->link != AGENT_IDLE || a->shutting_down)
+    if (a->link.state != AGENT_IDLE || a->shutdown.has_begun)
         return;
-    a->first_wait_until_ms = AGENT_NEVER;
+    a->verdict.first_wait_until_ms = AGENT_NEVER;
     rounds_start(a);
 }
 
 void link_begin(struct agent *a)
 {
-    if (a->hung)
+    if (a->core.hung)
         return;
-    a->host = 0;
+    a->rounds.host = 0;
     problem_clear(a);
     link_return(a);
 }
 
 void link_restart(struct agent *a, const char *why)
 {
-    if (a->shutting_down || (a->link == AGENT_IDLE && !rounds_are_running(a)))
+    if (a->shutdown.has_begun || (a->link.state == AGENT_IDLE && !rounds_are_running(a)))
         return;
     agent_act_note(a, LOG_NOTICE, "%s: reconnecting", why);
     link_leave(a, false);
@@ -177,9 +178,9 @@ const char *link_why_not_adopt(const struct agent *a, const struct attempt *atte
 {
     uint64_t connect_ms = a->now_ms - attempt->began_ms;
 
-    if (attempt->to.host != a->host)
+    if (attempt->to.host != a->rounds.host)
         return "it is now another host's turn";
-    if (a->shutting_down)
+    if (a->shutdown.has_begun)
         return "the device is stopping";
     if (link_is_in_handshake(a))
         return "another address has answered first";
@@ -187,28 +188,29 @@ const char *link_why_not_adopt(const struct agent *a, const struct attempt *atte
      * A silent session may only be slow, and can still renew the lease. It is given up only for a connection
      * that is fast enough to do so in its place.
      */
-    if (a->link == AGENT_READY && a->now_ms + RENEWAL_ROUND_TRIPS * connect_ms > a->heard_until_ms)
+    if (a->link.state == AGENT_READY &&
+        a->now_ms + RENEWAL_ROUND_TRIPS * connect_ms > a->session.heard_until_ms)
         return "it is too slow to renew the lease in place of the silent session";
     return NULL;
 }
 
 void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certificate)
 {
-    if (a->link == AGENT_READY) {
+    if (a->link.state == AGENT_READY) {
         char text[AGENT_TEXT_SIZE];
 
-        snprintf(text, sizeof(text), "no answer at %s, but %s accepts connections", a->peer.address.text,
+        snprintf(text, sizeof(text), "no answer at %s, but %s accepts connections", a->link.peer.address.text,
                  attempt->to.address.text);
         note_problem(a, OBSTACLE_NETWORK, text);
         hang_up(a, false);
     }
-    a->conn = attempt->conn;
-    a->peer = attempt->to;
-    a->has_certificate = has_certificate;
-    a->secured = false;
+    a->link.conn = attempt->conn;
+    a->link.peer = attempt->to;
+    a->link.has_certificate = has_certificate;
+    a->link.secured = false;
     /* Each step of the handshake has its own timeout, but votequorum does not wait for their sum. */
-    a->first_wait_until_ms =
-        MIN(a->first_wait_until_ms, attempt->began_ms + a->config.timing.connect_timeout_ms);
+    a->verdict.first_wait_until_ms =
+        MIN(a->verdict.first_wait_until_ms, attempt->began_ms + a->config.timing.connect_timeout_ms);
     agent_act_adopt(a);
     link_begin_step(a, AGENT_PREINIT);
     conversation_preinit(a);
@@ -216,15 +218,15 @@ void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certifi
 
 void link_begin_step(struct agent *a, enum agent_link step)
 {
-    a->link = step;
-    a->step_until_ms = a->now_ms + a->config.timing.connect_timeout_ms;
+    a->link.state = step;
+    a->link.step_until_ms = a->now_ms + a->config.timing.connect_timeout_ms;
 }
 
 void link_on_secured(struct agent *a)
 {
-    if (a->link != AGENT_SECURING)
+    if (a->link.state != AGENT_SECURING)
         return;
-    a->secured = true;
+    a->link.secured = true;
     conversation_init(a);
 }
 
@@ -233,7 +235,7 @@ static void on_handshake_timeout(struct agent *a)
 {
     uint32_t timeout_ms = a->config.timing.connect_timeout_ms;
 
-    if (a->link == AGENT_PREINIT)
+    if (a->link.state == AGENT_PREINIT)
         link_drop(a, OBSTACLE_PORT, "it accepted the connection, but did not answer within %u ms",
                   timeout_ms);
     else
@@ -244,8 +246,8 @@ static void on_handshake_timeout(struct agent *a)
 
 void link_on_ready(struct agent *a)
 {
-    a->link = AGENT_READY;
-    a->slow_answers = SLOW_ANSWERS; /* until an answer shows otherwise */
+    a->link.state = AGENT_READY;
+    a->session.slow_answers = SLOW_ANSWERS; /* until an answer shows otherwise */
     rounds_on_ready(a);
     problem_clear(a);
 }
@@ -253,19 +255,19 @@ void link_on_ready(struct agent *a)
 /* An answer is slow if a new connection, at that pace, could not renew the vote in half of the lease. */
 void link_on_round_trip(struct agent *a, uint64_t round_trip_ms)
 {
-    if (RENEWAL_ROUND_TRIPS * round_trip_ms <= a->lease_ms / 2)
-        a->slow_answers = 0;
-    else if (a->slow_answers < SLOW_ANSWERS)
-        a->slow_answers++;
+    if (RENEWAL_ROUND_TRIPS * round_trip_ms <= a->session.lease_ms / 2)
+        a->session.slow_answers = 0;
+    else if (a->session.slow_answers < SLOW_ANSWERS)
+        a->session.slow_answers++;
 }
 
 void link_on_answer(struct agent *a)
 {
     if (rounds_are_running(a))
         rounds_stop(a);
-    if (!a->is_failing || !works(a))
+    if (!a->problem.is_failing || !works(a))
         return;
-    a->is_failing = false;
+    a->problem.is_failing = false;
     agent_act_resolved(a, CONDITION_ARBITER_CONNECTION);
 }
 
@@ -278,7 +280,7 @@ void link_on_answer(struct agent *a)
  */
 static bool other_host_can_take_over(const struct agent *a)
 {
-    return a->group != 0 && a->config.host_count > 1 && a->slow_answers < SLOW_ANSWERS;
+    return a->session.group != 0 && a->config.host_count > 1 && a->session.slow_answers < SLOW_ANSWERS;
 }
 
 /*
@@ -291,11 +293,12 @@ static bool other_host_can_take_over(const struct agent *a)
  */
 static uint64_t detour_ms(const struct agent *a)
 {
-    if (a->link != AGENT_READY || !a->ours || a->echo_count < 2 || rounds_are_running(a))
+    if (a->link.state != AGENT_READY || !a->session.ours || a->session.echo_count < 2 ||
+        rounds_are_running(a))
         return AGENT_NEVER;
-    if (!other_host_can_take_over(a) && a->rounds.hosts[a->host].count < 2)
+    if (!other_host_can_take_over(a) && a->rounds.hosts[a->rounds.host].count < 2)
         return AGENT_NEVER;
-    return a->heard_until_ms - a->lease_ms / 2;
+    return a->session.heard_until_ms - a->session.lease_ms / 2;
 }
 
 static void take_detour(struct agent *a)
@@ -306,7 +309,7 @@ static void take_detour(struct agent *a)
     }
     note_problem(a, OBSTACLE_NETWORK, "no answer for half of the lease");
     hang_up(a, false);
-    a->host = (a->host + 1) % a->config.host_count;
+    a->rounds.host = (a->rounds.host + 1) % a->config.host_count;
     rounds_start(a);
 }
 
@@ -314,13 +317,13 @@ static void take_detour(struct agent *a)
 
 void link_on_time(struct agent *a)
 {
-    if (link_is_in_handshake(a) && a->now_ms >= a->step_until_ms)
+    if (link_is_in_handshake(a) && a->now_ms >= a->link.step_until_ms)
         on_handshake_timeout(a);
-    else if (a->link == AGENT_READY && a->now_ms >= a->heard_until_ms)
-        link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->lease_ms);
+    else if (a->link.state == AGENT_READY && a->now_ms >= a->session.heard_until_ms)
+        link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->session.lease_ms);
     else if (a->now_ms >= detour_ms(a))
         take_detour(a);
-    if (a->link == AGENT_READY && a->now_ms >= a->echo_due_ms)
+    if (a->link.state == AGENT_READY && a->now_ms >= a->session.echo_due_ms)
         conversation_echo(a);
     rounds_advance(a);
 }
@@ -330,10 +333,10 @@ uint64_t link_deadline_ms(const struct agent *a)
     uint64_t at_ms;
 
     if (link_is_in_handshake(a))
-        return a->step_until_ms;
+        return a->link.step_until_ms;
     at_ms = rounds_deadline_ms(a);
-    if (a->link != AGENT_READY)
+    if (a->link.state != AGENT_READY)
         return at_ms;
     at_ms = MIN(at_ms, detour_ms(a));
-    return MIN(at_ms, MIN(a->echo_due_ms, a->heard_until_ms));
+    return MIN(at_ms, MIN(a->session.echo_due_ms, a->session.heard_until_ms));
 }

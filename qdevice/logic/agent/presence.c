@@ -18,9 +18,9 @@ void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_o
 
     fields_add(line, "local=%d read_only=%d expected_votes=%u token_ms=%u quorum_digest=%u", hosts_arbiter,
                is_read_only, expected_votes, agent->config.timing.token_ms, quorum_digest);
-    if (strcmp(line, agent->about_host) != 0)
-        agent->about_host_sent = false;
-    memcpy(agent->about_host, line, sizeof(line));
+    if (strcmp(line, agent->presence.about_host) != 0)
+        agent->presence.about_host_sent = false;
+    memcpy(agent->presence.about_host, line, sizeof(line));
 }
 
 void presence_on_fields(struct agent *a, struct wire_bytes fields)
@@ -31,11 +31,11 @@ void presence_on_fields(struct agent *a, struct wire_bytes fields)
     printable_text(fields.data, fields.size, line, sizeof(line));
     from = fields_find(line, "from");
     if (from == NULL) {
-        memcpy(a->presence, line, sizeof(line));
-        a->presence_ms = a->now_ms;
+        memcpy(a->presence.seen, line, sizeof(line));
+        a->presence.seen_ms = a->now_ms;
         return;
     }
-    a->duplicate_until_ms = a->now_ms + DUPLICATE_MS;
+    a->presence.duplicate_until_ms = a->now_ms + DUPLICATE_MS;
     agent_act_condition(a, CONDITION_DUPLICATE_NODE, LOG_CRIT,
                         "A second machine, at %.*s, tells the arbiter that it is node %u of this cluster. "
                         "Switch off the one that is a copy",
@@ -45,10 +45,11 @@ void presence_on_fields(struct agent *a, struct wire_bytes fields)
 /* The warning's expiry needs no timer: echoes and attempts to connect cause steps often enough. */
 void presence_update(struct agent *a)
 {
-    if (a->about_host[0] != '\0' && !a->about_host_sent && conversation_fields(a, a->about_host))
-        a->about_host_sent = true;
-    if (a->duplicate_until_ms != 0 && a->now_ms >= a->duplicate_until_ms) {
-        a->duplicate_until_ms = 0;
+    if (a->presence.about_host[0] != '\0' && !a->presence.about_host_sent &&
+        conversation_fields(a, a->presence.about_host))
+        a->presence.about_host_sent = true;
+    if (a->presence.duplicate_until_ms != 0 && a->now_ms >= a->presence.duplicate_until_ms) {
+        a->presence.duplicate_until_ms = 0;
         agent_act_resolved(a, CONDITION_DUPLICATE_NODE);
     }
 }

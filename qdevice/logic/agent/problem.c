@@ -14,7 +14,7 @@
 /* Updates the status and the condition. If the host's lookup has failed too, they give both problems. */
 static void publish(struct agent *a)
 {
-    struct problem *p = &a->problem;
+    struct problem_part *p = &a->problem;
     const char *host = a->hosts[p->at.host];
     const char *lookup = p->lookups[p->at.host];
     const char *refusal = p->is_refusal ? "it refuses this node: " : "";
@@ -32,16 +32,16 @@ static void publish(struct agent *a)
     else
         agent_act_condition(a, CONDITION_ARBITER_CONNECTION, LOG_WARNING,
                             "no connection to the arbiter at %s: %s%s", host, refusal, text);
-    a->is_failing = true;
+    a->problem.is_failing = true;
 }
 
 /* Stores a problem, unless another address has got further. Returns whether it was stored. */
 static bool store(struct agent *a, const struct endpoint *at, enum problem_rank rank, enum obstacle obstacle,
                   const char *text)
 {
-    struct problem *p = &a->problem;
+    struct problem_part *p = &a->problem;
 
-    a->first_wait_until_ms = 0;
+    a->verdict.first_wait_until_ms = 0;
     if (rank < p->rank && !endpoint_equal(at, &p->at))
         return false;
     p->at = *at;
@@ -64,17 +64,17 @@ void problem_note_refusal(struct agent *a, enum obstacle obstacle, const char *t
     char words[AGENT_TEXT_SIZE];
 
     snprintf(words, sizeof(words), "quorate doctor shows why; %s", text);
-    (void)store(a, &a->peer, PROBLEM_ANSWER, obstacle, words);
+    (void)store(a, &a->link.peer, PROBLEM_ANSWER, obstacle, words);
     a->problem.is_refusal = true;
     publish(a);
 }
 
 void problem_on_failed_lookup(struct agent *a, size_t host, const char *error)
 {
-    struct problem *p = &a->problem;
+    struct problem_part *p = &a->problem;
     char *lookup = p->lookups[host];
 
-    if (a->link != AGENT_IDLE)
+    if (a->link.state != AGENT_IDLE)
         return;
     if (error == NULL)
         snprintf(lookup, sizeof(p->lookups[host]), "the name service does not answer");
@@ -95,5 +95,5 @@ void problem_on_addresses(struct agent *a, size_t host)
 
 void problem_clear(struct agent *a)
 {
-    memset(&a->problem, 0, sizeof(a->problem));
+    a->problem = (struct problem_part){.is_failing = a->problem.is_failing};
 }

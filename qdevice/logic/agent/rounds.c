@@ -72,7 +72,7 @@ bool rounds_know(const struct agent *a, const struct endpoint *endpoint)
 /* Returns the index of the next address that this round has to try, or AGENT_ADDRESSES_MAX. */
 static uint32_t next_due(const struct agent *a)
 {
-    const struct known_host *host = &a->rounds.hosts[a->host];
+    const struct known_host *host = &a->rounds.hosts[a->rounds.host];
 
     for (uint32_t i = 0; i < host->count; i++) {
         uint32_t index = (a->rounds.first_address + i) % host->count;
@@ -140,7 +140,7 @@ static void close_attempts_at(struct agent *a, const struct endpoint *endpoint, 
  */
 static void make_room(struct agent *a, const struct endpoint *to)
 {
-    const struct rounds *r = &a->rounds;
+    const struct rounds_part *r = &a->rounds;
 
     while (r->attempt_count > 0 && a->now_ms - r->attempts[0].began_ms >= a->config.timing.connect_timeout_ms)
         close_attempt(a, 0, "it has timed out");
@@ -156,12 +156,12 @@ static void make_room(struct agent *a, const struct endpoint *to)
 static void try_address(struct agent *a, struct known_address *known)
 {
     const struct timing *timing = &a->config.timing;
-    struct rounds *r = &a->rounds;
-    struct attempt attempt = {.to = {a->host, known->address}, .began_ms = a->now_ms};
+    struct rounds_part *r = &a->rounds;
+    struct attempt attempt = {.to = {a->rounds.host, known->address}, .began_ms = a->now_ms};
     uint64_t expected_ms = MIN(2 * known->answer_ms, timing->connect_timeout_ms);
 
     known->is_due = false;
-    if (a->link == AGENT_READY && endpoint_equal(&attempt.to, &a->peer)) {
+    if (a->link.state == AGENT_READY && endpoint_equal(&attempt.to, &a->link.peer)) {
         r->next_ms = a->now_ms + timing->attempt_ms; /* the session serves as this address's attempt */
         return;
     }
@@ -188,21 +188,21 @@ static uint64_t next_overdue_ms(const struct agent *a)
 /* Reports the attempts that are overdue. They stay open, but the round no longer waits for them. */
 static void note_overdue_attempts(struct agent *a)
 {
-    struct rounds *r = &a->rounds;
+    struct rounds_part *r = &a->rounds;
 
     for (struct attempt *attempt = r->attempts; attempt < r->attempts + r->attempt_count; attempt++) {
         if (a->now_ms < attempt->overdue_ms)
             continue;
         attempt->overdue_ms = AGENT_NEVER;
         r->pause_ms = a->config.timing.pause_ms_min; /* waiting for the answer was a long enough pause */
-        if (a->link == AGENT_IDLE)
+        if (a->link.state == AGENT_IDLE)
             problem_note(a, &attempt->to, PROBLEM_SILENCE, OBSTACLE_NETWORK, "it does not answer");
     }
 }
 
 /* ---- lookups ---- */
 
-/* Removes the lookup with this number from its host's list, and sets *host and *found. False if there is none. */
+/* Removes the lookup with this number from its host's list, and sets *host and *found. False if none. */
 static bool take_lookup(struct agent *a, uint64_t conn, size_t *host, struct lookup *found)
 {
     for (*host = 0; *host < a->config.host_count; (*host)++) {
@@ -235,7 +235,7 @@ static void close_lookup(struct agent *a, struct known_host *host, size_t index,
  */
 static void start_lookup(struct agent *a)
 {
-    struct known_host *host = &a->rounds.hosts[a->host];
+    struct known_host *host = &a->rounds.hosts[a->rounds.host];
     uint32_t timeout_ms = MAX(LOOKUP_MS, a->config.timing.connect_timeout_ms);
 
     while (host->lookup_count > 0 && a->now_ms - host->lookups[0].began_ms >= timeout_ms)
@@ -244,7 +244,7 @@ static void start_lookup(struct agent *a)
         close_lookup(a, host, AGENT_LOOKUPS_MAX - 1, "a new lookup replaces it");
     host->lookups[host->lookup_count++] = (struct lookup){++a->rounds.last_conn, a->now_ms};
     agent_act_note(a, LOG_DEBUG, "lookup %" PRIu64 ": started for %s", a->rounds.last_conn,
-                   a->hosts[a->host]);
+                   a->hosts[a->rounds.host]);
     agent_act_resolve(a, a->rounds.last_conn);
 }
 
@@ -281,7 +281,8 @@ static void count_failed_host(struct agent *a)
     struct agent_refusals *refusals = &a->rounds.refusals;
 
     a->rounds.failed++;
-    if (refusals->addresses == 0 || (a->group != 0 && refusals->addresses < a->rounds.hosts[a->host].count)) {
+    if (refusals->addresses == 0 ||
+        (a->session.group != 0 && refusals->addresses < a->rounds.hosts[a->rounds.host].count)) {
         rounds_forget_refusals(a);
         return;
     }
@@ -298,7 +299,7 @@ static bool needs_long_pause(const struct agent *a)
 {
     if (vote_rides(a) || without_arbiter_may_vote(a))
         return false;
-    return a->host == 0 && a->rounds.refusals.hosts >= a->config.host_count &&
+    return a->rounds.host == 0 && a->rounds.refusals.hosts >= a->config.host_count &&
            a->now_ms - a->rounds.refusals.since_ms >= REFUSED_MS;
 }
 
@@ -319,7 +320,7 @@ static void enter_phase(struct agent *a, enum agent_link phase, uint64_t next_ms
 static void begin_round(struct agent *a)
 {
     const struct timing *timing = &a->config.timing;
-    bool is_known = a->rounds.hosts[a->host].count > 0;
+    bool is_known = a->rounds.hosts[a->rounds.host].count > 0;
 
     start_lookup(a);
     enter_phase(a, AGENT_RESOLVING, a->now_ms + (is_known ? timing->attempt_ms : timing->connect_timeout_ms));
@@ -328,7 +329,7 @@ static void begin_round(struct agent *a)
 /* Begins to try all known addresses of the host, starting at the index `first`. */
 static void begin_attempts(struct agent *a, uint32_t first)
 {
-    struct known_host *host = &a->rounds.hosts[a->host];
+    struct known_host *host = &a->rounds.hosts[a->rounds.host];
 
     for (uint32_t i = 0; i < host->count; i++)
         host->addresses[i].is_due = true;
@@ -339,9 +340,9 @@ static void begin_attempts(struct agent *a, uint32_t first)
 /* Continues after a failed or slow lookup, with the host's last known addresses if there are any. */
 static void do_without_lookup(struct agent *a)
 {
-    if (a->rounds.hosts[a->host].count > 0)
+    if (a->rounds.hosts[a->rounds.host].count > 0)
         agent_act_note(a, LOG_DEBUG, "arbiter %s: trying the address that its name last resolved to",
-                       a->hosts[a->host]);
+                       a->hosts[a->rounds.host]);
     begin_attempts(a, 0);
 }
 
@@ -354,9 +355,9 @@ static uint64_t jittered(const struct agent *a, uint32_t pause_ms)
 /* Ends a round that has brought no session. The hosts of a group are first tried without pauses. */
 static void end_round(struct agent *a)
 {
-    struct rounds *r = &a->rounds;
+    struct rounds_part *r = &a->rounds;
 
-    if (a->link == AGENT_READY) { /* no other host is tried beside a session */
+    if (a->link.state == AGENT_READY) { /* no other host is tried beside a session */
         enter_phase(a, AGENT_IDLE, a->now_ms + jittered(a, a->config.timing.pause_ms_min));
         return;
     }
@@ -366,8 +367,8 @@ static void end_round(struct agent *a)
      */
     if (a->config.host_count > 1 && vote_rides(a))
         close_attempts(a, "it is now another host's turn");
-    a->host = (a->host + 1) % a->config.host_count;
-    if (a->group != 0 && r->failed < a->config.host_count) {
+    a->rounds.host = (a->rounds.host + 1) % a->config.host_count;
+    if (a->session.group != 0 && r->failed < a->config.host_count) {
         begin_round(a);
     } else if (needs_long_pause(a)) {
         enter_phase(a, AGENT_IDLE, a->now_ms + MIN(jittered(a, LONG_PAUSE_MS), LONG_PAUSE_MS));
@@ -382,7 +383,7 @@ uint64_t rounds_deadline_ms(const struct agent *a)
 {
     uint64_t overdue_ms = next_overdue_ms(a);
 
-    if (link_is_in_handshake(a) || a->shutting_down)
+    if (link_is_in_handshake(a) || a->shutdown.has_begun)
         return AGENT_NEVER;
     if (a->rounds.phase == AGENT_CONNECTING && !has_due_address(a) && overdue_ms != AGENT_NEVER)
         return overdue_ms;
@@ -397,10 +398,10 @@ void rounds_advance(struct agent *a)
         } else if (a->rounds.phase == AGENT_IDLE) {
             begin_round(a);
         } else if (a->rounds.phase == AGENT_RESOLVING) {
-            problem_on_failed_lookup(a, a->host, NULL);
+            problem_on_failed_lookup(a, a->rounds.host, NULL);
             do_without_lookup(a);
         } else if (has_due_address(a)) {
-            try_address(a, &a->rounds.hosts[a->host].addresses[next_due(a)]);
+            try_address(a, &a->rounds.hosts[a->rounds.host].addresses[next_due(a)]);
         } else {
             end_round(a);
         }
@@ -432,7 +433,7 @@ void rounds_start_after_pause(struct agent *a)
 void rounds_start_at_next_address(struct agent *a)
 {
     reset_backoff(a);
-    begin_attempts(a, index_of(&a->rounds.hosts[a->host], &a->peer.address) + 1);
+    begin_attempts(a, index_of(&a->rounds.hosts[a->rounds.host], &a->link.peer.address) + 1);
     rounds_advance(a);
 }
 
@@ -460,7 +461,7 @@ void rounds_stop(struct agent *a)
 
 void rounds_on_ready(struct agent *a)
 {
-    struct known_host *host = &a->rounds.hosts[a->host];
+    struct known_host *host = &a->rounds.hosts[a->rounds.host];
 
     rounds_stop(a);
     /*
@@ -468,7 +469,7 @@ void rounds_on_ready(struct agent *a)
      * host is no reason to wait for longer than usual.
      */
     for (size_t i = 0; i < a->config.host_count; i++) {
-        if (i != a->host)
+        if (i != a->rounds.host)
             a->rounds.hosts[i].count = 0;
     }
     for (uint32_t i = 0; i < host->count; i++)
@@ -525,7 +526,7 @@ static bool take_addresses(struct known_host *host, const struct agent_lookup *r
 /* Applies a successful lookup. An old arbiter may still run at a removed address, so that must not win. */
 static void on_addresses(struct agent *a, size_t host, const struct agent_lookup *result)
 {
-    struct rounds *r = &a->rounds;
+    struct rounds_part *r = &a->rounds;
     bool has_new = take_addresses(&r->hosts[host], result);
 
     for (size_t i = r->attempt_count; i-- > 0;) {
@@ -533,12 +534,12 @@ static void on_addresses(struct agent *a, size_t host, const struct agent_lookup
             close_attempt(a, i, "the name no longer resolves to this address");
     }
     problem_on_addresses(a, host);
-    if (host != a->host)
+    if (host != a->rounds.host)
         return;
     if (!link_is_in_handshake(a) && (r->phase == AGENT_RESOLVING || has_new))
         begin_attempts(a, 0);
-    if (link_is_in_handshake(a) && !rounds_know(a, &a->peer))
-        link_drop(a, OBSTACLE_NETWORK, "its name no longer resolves to %s", a->peer.address.text);
+    if (link_is_in_handshake(a) && !rounds_know(a, &a->link.peer))
+        link_drop(a, OBSTACLE_NETWORK, "its name no longer resolves to %s", a->link.peer.address.text);
 }
 
 static void log_answer(struct agent *a, const struct lookup *lookup, const struct agent_lookup *result)
@@ -566,7 +567,7 @@ void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_looku
         on_addresses(a, host, result);
     } else {
         problem_on_failed_lookup(a, host, result->text);
-        if (host == a->host && a->rounds.phase == AGENT_RESOLVING && conn == a->rounds.last_conn)
+        if (host == a->rounds.host && a->rounds.phase == AGENT_RESOLVING && conn == a->rounds.last_conn)
             do_without_lookup(a);
     }
     rounds_advance(a);
@@ -579,11 +580,11 @@ void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_looku
  */
 static bool must_ask_again(const struct agent *a)
 {
-    const struct rounds *r = &a->rounds;
+    const struct rounds_part *r = &a->rounds;
 
-    if (a->link != AGENT_IDLE || vote_rides(a))
+    if (a->link.state != AGENT_IDLE || vote_rides(a))
         return false;
-    return r->hosts[a->host].lookup_count > 1 && !r->has_asked_again;
+    return r->hosts[a->rounds.host].lookup_count > 1 && !r->has_asked_again;
 }
 
 /* Closes an attempt that has just succeeded. */
@@ -596,7 +597,7 @@ static void turn_down(struct agent *a, const struct attempt *attempt, const char
 
 void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate)
 {
-    struct rounds *r = &a->rounds;
+    struct rounds_part *r = &a->rounds;
     struct known_address *known;
     struct attempt attempt;
     const char *objection;
@@ -626,7 +627,7 @@ void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate)
     }
     /* The first NO is due when an earlier attempt is overdue, and the handshake must not delay that. */
     if (r->attempt_count > 0 && r->attempts[0].conn < conn)
-        a->first_wait_until_ms = MIN(a->first_wait_until_ms, r->attempts[0].overdue_ms);
+        a->verdict.first_wait_until_ms = MIN(a->verdict.first_wait_until_ms, r->attempts[0].overdue_ms);
     enter_phase(a, AGENT_CONNECTING, a->now_ms);
     link_adopt(a, &attempt, has_certificate);
 }
@@ -642,7 +643,7 @@ void rounds_on_failed(struct agent *a, uint64_t conn, enum obstacle obstacle, co
                    attempt.to.address.text, a->now_ms - attempt.began_ms, text);
     if (obstacle == OBSTACLE_PORT)
         find_address(a, &attempt.to)->answer_ms = a->now_ms - attempt.began_ms;
-    if (a->link == AGENT_IDLE)
+    if (a->link.state == AGENT_IDLE)
         problem_note(a, &attempt.to, rank, obstacle, text);
     if (a->rounds.phase == AGENT_CONNECTING && conn == a->rounds.last_conn)
         a->rounds.next_ms = a->now_ms; /* the next address need not wait for this one */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Tracks what the node keeps on disk (struct agent_stored). Other files request a change by writing to
- * a->to_store. They must not announce an agreement or a promise until it has been written, which a->stored
- * shows. Lease numbers may be used before they are written. If they are lost, other nodes merely wait longer.
+ * Tracks what the node keeps on disk (struct agent_stored). A change goes to `wanted` first, and to `on_disk`
+ * when it has been written. Other files must not announce an agreement or a promise before then. Lease
+ * numbers may be used before they are written. If they are lost, other nodes merely wait longer.
  */
 #include <string.h>
 
@@ -22,7 +22,7 @@ static bool equal(const struct agent_stored *a, const struct agent_stored *b)
 
 void store_add_ended(struct agent *a, uint64_t number)
 {
-    struct wire_numbers *ended = &a->to_store.ended;
+    struct wire_numbers *ended = &a->store.wanted.ended;
 
     if (number == 0 || wire_numbers_have(ended, number))
         return;
@@ -41,19 +41,19 @@ void store_on_restored(struct agent *a, const struct agent_stored *stored, bool 
     const struct agent_stored unknown = {.agreement = {UNKNOWN_NUMBER, setting_s, 0},
                                          .promise = setting_s == WIRE_FOREVER_S ? UNKNOWN_NUMBER : 0};
 
-    a->stored = a->to_store = damaged ? unknown : *stored;
-    store_add_ended(a, a->stored.lease_number);
+    a->store.on_disk = a->store.wanted = damaged ? unknown : *stored;
+    store_add_ended(a, a->store.on_disk.lease_number);
 }
 
 void store_on_stored(struct agent *a, bool ok)
 {
-    if (!a->is_storing)
+    if (!a->store.is_writing)
         return;
-    a->is_storing = false;
-    a->store_failed = !ok;
-    a->store_retry_ms = a->now_ms + RETRY_MS;
+    a->store.is_writing = false;
+    a->store.has_failed = !ok;
+    a->store.retry_ms = a->now_ms + RETRY_MS;
     if (ok)
-        a->stored = a->storing;
+        a->store.on_disk = a->store.writing;
 }
 
 /*
@@ -62,24 +62,25 @@ void store_on_stored(struct agent *a, bool ok)
  */
 static bool is_due(const struct agent *a)
 {
-    return !a->is_storing && !a->stopped && (a->store_failed || !equal(&a->stored, &a->to_store));
+    return !a->store.is_writing && !a->shutdown.is_done &&
+           (a->store.has_failed || !equal(&a->store.on_disk, &a->store.wanted));
 }
 
 void store_update(struct agent *a)
 {
-    if (!is_due(a) || (a->store_failed && a->now_ms < a->store_retry_ms))
+    if (!is_due(a) || (a->store.has_failed && a->now_ms < a->store.retry_ms))
         return;
-    a->storing = a->to_store;
-    a->is_storing = true;
+    a->store.writing = a->store.wanted;
+    a->store.is_writing = true;
     agent_act_store(a);
 }
 
 bool store_is_behind(const struct agent *a)
 {
-    return a->is_storing && !equal(&a->storing, &a->to_store);
+    return a->store.is_writing && !equal(&a->store.writing, &a->store.wanted);
 }
 
 uint64_t store_deadline_ms(const struct agent *a)
 {
-    return is_due(a) ? a->store_retry_ms : AGENT_NEVER;
+    return is_due(a) ? a->store.retry_ms : AGENT_NEVER;
 }

@@ -19,7 +19,7 @@
 
 static bool verdict_is_current(const struct agent *a)
 {
-    return a->verdict != WIRE_VOTE_UNDEFINED && wire_ring_id_equal(a->verdict_ring, a->ring);
+    return a->verdict.vote != WIRE_VOTE_UNDEFINED && wire_ring_id_equal(a->verdict.ring, a->core.ring);
 }
 
 /*
@@ -32,10 +32,10 @@ static bool verdict_is_current(const struct agent *a)
  */
 uint64_t vote_lease_until_ms(const struct agent *a)
 {
-    uint64_t until = a->verdict_session == a->session ? AGENT_NEVER : a->ride_until_ms;
+    uint64_t until = a->verdict.session == a->session.number ? AGENT_NEVER : a->verdict.ride_until_ms;
 
-    until = MIN(until, a->link == AGENT_READY ? a->heard_until_ms : a->ride_until_ms);
-    return MIN(until, a->undecided_until_ms);
+    until = MIN(until, a->link.state == AGENT_READY ? a->session.heard_until_ms : a->verdict.ride_until_ms);
+    return MIN(until, a->verdict.undecided_until_ms);
 }
 
 static bool lease_holds(const struct agent *a)
@@ -45,32 +45,32 @@ static bool lease_holds(const struct agent *a)
 
 bool vote_rides(const struct agent *a)
 {
-    return a->link != AGENT_READY && a->verdict == WIRE_VOTE_ACK && lease_holds(a);
+    return a->link.state != AGENT_READY && a->verdict.vote == WIRE_VOTE_ACK && lease_holds(a);
 }
 
 bool vote_resumes(const struct agent *a)
 {
-    return a->now_ms < a->ride_until_ms;
+    return a->now_ms < a->verdict.ride_until_ms;
 }
 
 enum wire_claim vote_claim(const struct agent *a)
 {
-    bool is_leased = a->verdict == WIRE_VOTE_ACK && lease_holds(a);
+    bool is_leased = a->verdict.vote == WIRE_VOTE_ACK && lease_holds(a);
     bool may_vote = without_arbiter_may_vote(a) || (is_leased && verdict_is_current(a));
 
-    if (may_vote && without_arbiter_is_half(a) && !a->override.is_forced && !without_arbiter_must_yield(a))
+    if (may_vote && without_arbiter_is_half(a) && !a->confirm_off.is_forced && !without_arbiter_must_yield(a))
         return WIRE_CLAIM_SOLE_HOLDER;
-    if (may_vote || is_leased || wire_ring_id_equal(a->acked_ring, a->ring))
+    if (may_vote || is_leased || wire_ring_id_equal(a->verdict.acked_ring, a->core.ring))
         return WIRE_CLAIM_LAST_HOLDER;
     return WIRE_CLAIM_NONE;
 }
 
 bool vote_can_wait(const struct agent *a)
 {
-    bool is_complete = a->config.node_count > 1 && a->members.count >= a->config.node_count;
+    bool is_complete = a->config.node_count > 1 && a->core.members.count >= a->config.node_count;
 
-    return a->group != 0 && vote_resumes(a) && verdict_is_current(a) &&
-           (is_complete || a->verdict == WIRE_VOTE_NACK);
+    return a->session.group != 0 && vote_resumes(a) && verdict_is_current(a) &&
+           (is_complete || a->verdict.vote == WIRE_VOTE_NACK);
 }
 
 /*
@@ -79,28 +79,28 @@ bool vote_can_wait(const struct agent *a)
  */
 static uint64_t wait_until_ms(const struct agent *a)
 {
-    uint64_t until = a->verdict_deadline_ms;
+    uint64_t until = a->verdict.deadline_ms;
 
-    if (a->verdict == WIRE_VOTE_ACK)
+    if (a->verdict.vote == WIRE_VOTE_ACK)
         until = MIN(until, vote_lease_until_ms(a));
-    if (a->link == AGENT_READY)
-        return MIN(until, a->heard_until_ms);
-    if (a->session == 0)
-        return MIN(until, a->first_wait_until_ms);
-    return MIN(until, a->ride_until_ms);
+    if (a->link.state == AGENT_READY)
+        return MIN(until, a->session.heard_until_ms);
+    if (a->session.number == 0)
+        return MIN(until, a->verdict.first_wait_until_ms);
+    return MIN(until, a->verdict.ride_until_ms);
 }
 
 static enum agent_cast decide(const struct agent *a)
 {
-    if (!a->has_ring)
+    if (!a->core.has_ring)
         return AGENT_CAST_NOTHING;
-    if (a->shutting_down || without_arbiter_must_yield(a))
+    if (a->shutdown.has_begun || without_arbiter_must_yield(a))
         return AGENT_CAST_NO;
-    if (without_arbiter_may_vote(a) && a->lapsed)
+    if (without_arbiter_may_vote(a) && a->without_arbiter.lapsed)
         return AGENT_CAST_NO;
     if (without_arbiter_may_vote(a))
         return without_arbiter_must_wait(a) ? AGENT_CAST_NOTHING : AGENT_CAST_YES;
-    if (verdict_is_current(a) && a->verdict == WIRE_VOTE_NACK)
+    if (verdict_is_current(a) && a->verdict.vote == WIRE_VOTE_NACK)
         return AGENT_CAST_NO;
     if (verdict_is_current(a))
         return lease_holds(a) ? AGENT_CAST_YES : AGENT_CAST_NO;
@@ -114,14 +114,14 @@ static enum agent_cast decide(const struct agent *a)
  */
 static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
 {
-    if (!a->has_ring)
+    if (!a->core.has_ring)
         return AGENT_NEVER; /* without a core, there is no vote to withdraw */
     switch (cast) {
     case AGENT_CAST_YES:
         if (!without_arbiter_may_vote(a))
             return vote_lease_until_ms(a);
         return MAX(without_arbiter_valid_until_ms(a),
-                   verdict_is_current(a) && a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0);
+                   verdict_is_current(a) && a->verdict.vote == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0);
     case AGENT_CAST_NOTHING:
         return without_arbiter_may_vote(a) ? without_arbiter_valid_until_ms(a) : wait_until_ms(a);
     case AGENT_CAST_NO:
@@ -131,7 +131,7 @@ static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
      * After a promise, the voter answers each new ring with NO at once: the elected node does not wait for
      * us.
      */
-    return a->link == AGENT_READY && !without_arbiter_must_yield(a) ? a->heard_until_ms : 0;
+    return a->link.state == AGENT_READY && !without_arbiter_must_yield(a) ? a->session.heard_until_ms : 0;
 }
 
 /*
@@ -141,45 +141,46 @@ static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
  */
 static uint64_t next_ring_until_ms(const struct agent *a)
 {
-    if (a->extended_s == 0 || a->members.count == 1)
+    if (a->extended.seconds == 0 || a->core.members.count == 1)
         return 0;
-    return MAX(a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0, 1);
+    return MAX(a->verdict.vote == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0, 1);
 }
 
 static void forget_ended_verdict(struct agent *a)
 {
     bool undecided;
 
-    if (a->verdict == WIRE_VOTE_UNDEFINED || a->verdict == WIRE_VOTE_NACK || lease_holds(a))
+    if (a->verdict.vote == WIRE_VOTE_UNDEFINED || a->verdict.vote == WIRE_VOTE_NACK || lease_holds(a))
         return;
     /*
      * Drop a silent connection now, even if its timer has not fired yet. If it stayed open, the arbiter would
      * consider its ACK valid, and would never send another.
      */
-    if (a->link == AGENT_READY && a->verdict_session == a->session && a->now_ms >= a->heard_until_ms)
-        link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->lease_ms);
-    undecided = a->now_ms >= a->undecided_until_ms;
-    a->verdict = WIRE_VOTE_UNDEFINED;
-    a->undecided_until_ms = AGENT_NEVER;
-    a->ride_until_ms = 0;
-    a->verdict_deadline_ms = a->now_ms; /* nothing to wait for: say NO until there is a new verdict */
-    if (a->shutting_down || a->override.is_forced)
+    if (a->link.state == AGENT_READY && a->verdict.session == a->session.number &&
+        a->now_ms >= a->session.heard_until_ms)
+        link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->session.lease_ms);
+    undecided = a->now_ms >= a->verdict.undecided_until_ms;
+    a->verdict.vote = WIRE_VOTE_UNDEFINED;
+    a->verdict.undecided_until_ms = AGENT_NEVER;
+    a->verdict.ride_until_ms = 0;
+    a->verdict.deadline_ms = a->now_ms; /* nothing to wait for: say NO until there is a new verdict */
+    if (a->shutdown.has_begun || a->confirm_off.is_forced)
         return;
     if (without_arbiter_may_vote(a))
         agent_act_note(a, LOG_WARNING, "the arbiter has not renewed the vote; this node keeps it %s",
-                       a->elected ? "because it was elected" : "until its extended lease ends");
+                       a->election.is_elected ? "because it was elected" : "until its extended lease ends");
     else if (undecided)
         agent_act_note(a, LOG_WARNING,
                        "the vote's lease has expired: the arbiter announced a new decision but did not make "
                        "one; casting NO");
-    else if (a->hung)
+    else if (a->core.hung)
         agent_act_note(
             a, LOG_WARNING,
             "the vote's lease has expired while corosync does not answer; casting NO as soon as it does");
     else
         agent_act_note(a, LOG_WARNING,
                        "the vote's lease has expired: no answer from the arbiter for %u ms; casting NO",
-                       a->lease_ms);
+                       a->session.lease_ms);
 }
 
 void vote_update(struct agent *a)
@@ -188,25 +189,25 @@ void vote_update(struct agent *a)
     uint64_t until;
     bool poll;
 
-    if (a->stopped)
+    if (a->shutdown.is_done)
         return;
     without_arbiter_update(a);
     forget_ended_verdict(a);
     cast = decide(a);
-    if (a->confirm_pending && a->confirm_vote == WIRE_VOTE_NACK && cast != AGENT_CAST_NO)
-        a->confirm_pending = false; /* superseded by a newer verdict */
+    if (a->vote.confirm_pending && a->vote.confirm_vote == WIRE_VOTE_NACK && cast != AGENT_CAST_NO)
+        a->vote.confirm_pending = false; /* superseded by a newer verdict */
     until = valid_until_ms(a, cast);
-    poll = a->cast_again || cast != a->cast || !wire_ring_id_equal(a->ring, a->cast_ring);
-    if (!poll && until == a->cast_until_ms && next_ring_until_ms(a) == a->cast_next_ring_until_ms)
+    poll = a->cast.must_repeat || cast != a->cast.vote || !wire_ring_id_equal(a->core.ring, a->cast.ring);
+    if (!poll && until == a->cast.until_ms && next_ring_until_ms(a) == a->cast.next_ring_until_ms)
         return;
-    a->cast_again = false;
-    a->cast = cast;
-    a->cast_ring = a->ring;
-    a->cast_until_ms = until;
-    a->cast_next_ring_until_ms = next_ring_until_ms(a);
-    a->cast_sequence++;
+    a->cast.must_repeat = false;
+    a->cast.vote = cast;
+    a->cast.ring = a->core.ring;
+    a->cast.until_ms = until;
+    a->cast.next_ring_until_ms = next_ring_until_ms(a);
+    a->cast.sequence++;
     if (poll)
-        a->polled_sequence = a->cast_sequence;
+        a->cast.polled_sequence = a->cast.sequence;
     agent_act_cast(a, poll);
 }
 
@@ -215,8 +216,8 @@ static void on_undecided(struct agent *a, enum wire_vote vote)
 {
     bool waits = vote == WIRE_VOTE_ASK_LATER || vote == WIRE_VOTE_WAIT_FOR_REPLY;
 
-    if (waits && a->verdict == WIRE_VOTE_ACK && verdict_is_current(a))
-        a->undecided_until_ms = vote_lease_until_ms(a);
+    if (waits && a->verdict.vote == WIRE_VOTE_ACK && verdict_is_current(a))
+        a->verdict.undecided_until_ms = vote_lease_until_ms(a);
 }
 
 void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id ring, struct wire_bytes reason)
@@ -224,27 +225,29 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
     bool decided = vote == WIRE_VOTE_ACK || vote == WIRE_VOTE_NACK;
 
     /* Ignore a vote for an earlier ring. Votequorum accepts only a vote that names the present ring. */
-    if (!wire_ring_id_equal(ring, a->ring))
+    if (!wire_ring_id_equal(ring, a->core.ring))
         return;
     if (reason.size > 0)
-        printable_text(reason.data, reason.size, a->reason, sizeof(a->reason)); /* untrusted text */
+        printable_text(reason.data, reason.size, a->verdict.reason,
+                       sizeof(a->verdict.reason)); /* untrusted text */
     if (!decided) {
         on_undecided(a, vote);
         return;
     }
-    a->undecided_until_ms = AGENT_NEVER;
-    if (a->verdict != vote || !wire_ring_id_equal(a->verdict_ring, ring))
+    a->verdict.undecided_until_ms = AGENT_NEVER;
+    if (a->verdict.vote != vote || !wire_ring_id_equal(a->verdict.ring, ring))
         agent_act_note(a, LOG_NOTICE, "%s for ring %x.%llx%s%s", wire_vote_name(vote), ring.node_id,
-                       (unsigned long long)ring.seq, a->reason[0] != '\0' ? ": " : "", a->reason);
+                       (unsigned long long)ring.seq, a->verdict.reason[0] != '\0' ? ": " : "",
+                       a->verdict.reason);
     confirm_off_expire(a, "the arbiter has decided");
     if (vote == WIRE_VOTE_ACK)
-        a->peer_notices_ms = 0; /* the arbiter has waited for the other node */
-    a->verdict = vote;
-    a->verdict_ring = ring;
-    a->acked_ring = vote == WIRE_VOTE_ACK ? ring : (struct wire_ring_id){0};
-    a->verdict_session = a->session;
-    a->verdict_group = a->group;
-    a->granted_host = a->host;
+        a->without_arbiter.peer_notices_ms = 0; /* the arbiter has waited for the other node */
+    a->verdict.vote = vote;
+    a->verdict.ring = ring;
+    a->verdict.acked_ring = vote == WIRE_VOTE_ACK ? ring : (struct wire_ring_id){0};
+    a->verdict.session = a->session.number;
+    a->verdict.group = a->session.group;
+    a->verdict.host = a->rounds.host;
 }
 
 /*
@@ -255,7 +258,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
 static void end_wait(struct agent *a)
 {
     if (!verdict_is_current(a))
-        a->verdict_deadline_ms = MIN(a->verdict_deadline_ms, a->now_ms);
+        a->verdict.deadline_ms = MIN(a->verdict.deadline_ms, a->now_ms);
 }
 
 void vote_on_info(struct agent *a, const struct wire_message *message)
@@ -266,10 +269,10 @@ void vote_on_info(struct agent *a, const struct wire_message *message)
     extended_on_info(a, message);
     if (vote->vote == WIRE_VOTE_NACK)
         end_wait(a);
-    a->cast_again = true;
-    a->confirm_pending = true;
-    a->confirm_vote = vote->vote;
-    a->confirm_seq = message->seq;
+    a->cast.must_repeat = true;
+    a->vote.confirm_pending = true;
+    a->vote.confirm_vote = vote->vote;
+    a->vote.confirm_seq = message->seq;
     /* This comes last, because it may find the lease expired, end the session and cancel the confirmation. */
     vote_update(a);
 }
@@ -277,10 +280,10 @@ void vote_on_info(struct agent *a, const struct wire_message *message)
 void vote_on_ring(struct agent *a)
 {
     bool is_minority =
-        a->config.algorithm == WIRE_ALGORITHM_FFSPLIT && 2 * a->members.count < a->config.node_count;
+        a->config.algorithm == WIRE_ALGORITHM_FFSPLIT && 2 * a->core.members.count < a->config.node_count;
 
-    a->verdict_deadline_ms = a->now_ms + a->config.timing.verdict_timeout_ms;
-    a->reason[0] = '\0';
+    a->verdict.deadline_ms = a->now_ms + a->config.timing.verdict_timeout_ms;
+    a->verdict.reason[0] = '\0';
     /*
      * Cast NO at once in the cases where the arbiter would not wait for this node before it gives a rival the
      * vote: the node holds no vote, or it is in a minority under ffsplit.
@@ -288,19 +291,19 @@ void vote_on_ring(struct agent *a)
      * A waiting votequorum keeps showing its previous answer. That may be "quorate" even without a vote, if
      * the previous ring needed none, or never finished its own wait.
      */
-    if ((a->in_sync || a->quorate) &&
-        (a->cast == AGENT_CAST_NO || a->verdict != WIRE_VOTE_ACK || is_minority))
+    if ((a->core.in_sync || a->core.quorate) &&
+        (a->cast.vote == AGENT_CAST_NO || a->verdict.vote != WIRE_VOTE_ACK || is_minority))
         end_wait(a);
-    if (!a->confirm_pending)
+    if (!a->vote.confirm_pending)
         return;
     /*
      * If a NACK is still to be confirmed, cast NO for the new ring. Votequorum no longer accepts a NO for the
      * previous ring, so only this withdraws the vote.
      */
-    if (a->confirm_vote == WIRE_VOTE_NACK)
+    if (a->vote.confirm_vote == WIRE_VOTE_NACK)
         end_wait(a);
     else
-        a->confirm_pending = false;
+        a->vote.confirm_pending = false;
 }
 
 /*
@@ -308,66 +311,67 @@ void vote_on_ring(struct agent *a)
  */
 static void stop(struct agent *a, bool withdrawn)
 {
-    a->stop_pending = false;
-    a->stopped = true;
+    a->shutdown.is_pending = false;
+    a->shutdown.is_done = true;
     link_leave(a, withdrawn);
     agent_act_stop(a);
 }
 
 bool vote_is_carried_out(const struct agent *a)
 {
-    return a->done_sequence >= a->polled_sequence;
+    return a->cast.done_sequence >= a->cast.polled_sequence;
 }
 
 void vote_on_cast_done(struct agent *a, uint64_t sequence)
 {
-    if (sequence > a->done_sequence)
-        a->done_sequence = sequence;
+    if (sequence > a->cast.done_sequence)
+        a->cast.done_sequence = sequence;
     if (!vote_is_carried_out(a))
         return;
-    if (a->confirm_pending && a->link == AGENT_READY) {
-        a->confirm_pending = false;
+    if (a->vote.confirm_pending && a->link.state == AGENT_READY) {
+        a->vote.confirm_pending = false;
         a->message.type = WIRE_VOTE_INFO_REPLY;
         a->message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER);
-        a->message.seq = a->confirm_seq;
+        a->message.seq = a->vote.confirm_seq;
         agent_act_send(a, &a->message);
     }
-    if (a->link == AGENT_INIT && a->init_pending && !a->shutting_down)
+    if (a->link.state == AGENT_INIT && a->vote.init_pending && !a->shutdown.has_begun)
         conversation_send_init(a);
 }
 
 void vote_finish_stop(struct agent *a)
 {
-    if (a->stop_pending && vote_is_carried_out(a) && !election_is_handing_over(a) && !store_is_behind(a))
+    if (a->shutdown.is_pending && vote_is_carried_out(a) && !election_is_handing_over(a) &&
+        !store_is_behind(a))
         stop(a, true);
 }
 
 void vote_begin_stop(struct agent *a)
 {
-    a->shutting_down = true;
-    if (!a->has_ring) {
+    a->shutdown.has_begun = true;
+    if (!a->core.has_ring) {
         stop(a, true);
         return;
     }
-    a->cast_again = true;
+    a->cast.must_repeat = true;
     vote_update(a);
-    a->stop_pending = true;
-    a->stop_until_ms = a->now_ms + (election_is_handing_over(a) ? HAND_OVER_MS : STOP_TIMEOUT_MS);
+    a->shutdown.is_pending = true;
+    a->shutdown.until_ms = a->now_ms + (election_is_handing_over(a) ? HAND_OVER_MS : STOP_TIMEOUT_MS);
 }
 
 void vote_on_core_lost(struct agent *a)
 {
     confirm_off_expire(a, "corosync has stopped");
-    a->verdict = WIRE_VOTE_UNDEFINED;
-    a->undecided_until_ms = AGENT_NEVER;
-    a->ride_until_ms = 0;
-    if (a->stop_pending)
+    a->verdict.vote = WIRE_VOTE_UNDEFINED;
+    a->verdict.undecided_until_ms = AGENT_NEVER;
+    a->verdict.ride_until_ms = 0;
+    if (a->shutdown.is_pending)
         stop(a, false);
 }
 
 void vote_on_time(struct agent *a)
 {
-    if (!a->stop_pending || a->now_ms < a->stop_until_ms)
+    if (!a->shutdown.is_pending || a->now_ms < a->shutdown.until_ms)
         return;
     if (election_is_handing_over(a))
         agent_act_note(a, LOG_WARNING,
@@ -378,44 +382,45 @@ void vote_on_time(struct agent *a)
 void vote_on_session_end(struct agent *a)
 {
     confirm_off_on_session_end(a);
-    a->confirm_pending = false;
-    if (a->verdict_session != a->session) {
+    a->vote.confirm_pending = false;
+    if (a->verdict.session != a->session.number) {
         /* This session brought no verdict, so it can only shorten the earlier verdict's lease. */
-        a->ride_until_ms = MIN(a->ride_until_ms, a->heard_until_ms);
+        a->verdict.ride_until_ms = MIN(a->verdict.ride_until_ms, a->session.heard_until_ms);
         return;
     }
-    a->ride_until_ms = a->ours ? MIN(a->heard_until_ms, a->undecided_until_ms) : 0;
-    if (!a->ours && a->verdict == WIRE_VOTE_ACK)
-        a->verdict = WIRE_VOTE_UNDEFINED;
+    a->verdict.ride_until_ms =
+        a->session.ours ? MIN(a->session.heard_until_ms, a->verdict.undecided_until_ms) : 0;
+    if (!a->session.ours && a->verdict.vote == WIRE_VOTE_ACK)
+        a->verdict.vote = WIRE_VOTE_UNDEFINED;
 }
 
 void vote_on_introduction(struct agent *a)
 {
-    if (a->session == 0 || a->granted_host == a->host || a->verdict_group != 0)
+    if (a->session.number == 0 || a->verdict.host == a->rounds.host || a->verdict.group != 0)
         return;
-    if (a->verdict == WIRE_VOTE_ACK) {
-        a->verdict = WIRE_VOTE_UNDEFINED;
-        a->undecided_until_ms = AGENT_NEVER;
-        a->ride_until_ms = 0;
-        a->verdict_deadline_ms = a->now_ms;
+    if (a->verdict.vote == WIRE_VOTE_ACK) {
+        a->verdict.vote = WIRE_VOTE_UNDEFINED;
+        a->verdict.undecided_until_ms = AGENT_NEVER;
+        a->verdict.ride_until_ms = 0;
+        a->verdict.deadline_ms = a->now_ms;
     }
     vote_update(a);
-    a->init_pending = !vote_is_carried_out(a);
+    a->vote.init_pending = !vote_is_carried_out(a);
 }
 
 bool vote_is_foreign(const struct agent *a, uint64_t group)
 {
-    return a->verdict_group != 0 && a->verdict_group != group &&
-           (a->verdict == WIRE_VOTE_ACK || !vote_is_carried_out(a));
+    return a->verdict.group != 0 && a->verdict.group != group &&
+           (a->verdict.vote == WIRE_VOTE_ACK || !vote_is_carried_out(a));
 }
 
 uint64_t vote_deadline_ms(const struct agent *a)
 {
-    uint64_t at = a->stop_pending ? a->stop_until_ms : AGENT_NEVER;
+    uint64_t at = a->shutdown.is_pending ? a->shutdown.until_ms : AGENT_NEVER;
 
-    if (a->verdict == WIRE_VOTE_ACK)
+    if (a->verdict.vote == WIRE_VOTE_ACK)
         at = MIN(at, vote_lease_until_ms(a));
-    if (a->cast == AGENT_CAST_NOTHING && a->has_ring && !without_arbiter_may_vote(a))
+    if (a->cast.vote == AGENT_CAST_NOTHING && a->core.has_ring && !without_arbiter_may_vote(a))
         at = MIN(at, wait_until_ms(a));
     return MIN(at, without_arbiter_deadline_ms(a));
 }
@@ -426,9 +431,9 @@ static void explain_absence(const struct agent *a, char *text, size_t size)
     const char *close = a->problem.text[0] != '\0' ? ")" : "";
     const char *state = a->problem.is_refusal ? "refuses this node" : "cannot be reached";
 
-    if (a->cast == AGENT_CAST_YES)
+    if (a->cast.vote == AGENT_CAST_YES)
         snprintf(text, size, "Yes, for another %llu ms: the arbiter %s%s%s%s, its grant still holds",
-                 (unsigned long long)(a->cast_until_ms - a->now_ms), state, open, a->problem.text, close);
+                 (unsigned long long)(a->cast.until_ms - a->now_ms), state, open, a->problem.text, close);
     else
         snprintf(text, size, "No: %s%s%s%s",
                  a->problem.is_refusal ? "the arbiter refuses this node" : "no arbiter can be reached", open,
@@ -441,7 +446,7 @@ static void explain_extended(const struct agent *a, char *text, size_t size)
     const char *state = a->problem.is_refusal ? "refuses this node" : "cannot be reached";
 
     wire_duration_text(extended_left_s(a), length);
-    if (a->link == AGENT_READY)
+    if (a->link.state == AGENT_READY)
         snprintf(text, size,
                  "Yes: the arbiter granted it, and the extended lease holds %s if the arbiter fails", length);
     else
@@ -451,10 +456,11 @@ static void explain_extended(const struct agent *a, char *text, size_t size)
 
 static void explain_refusal(const struct agent *a, const char *reason, char *text, size_t size)
 {
-    if (a->waits_for != 0 && a->waits_until_ms != AGENT_NEVER && a->waits_until_ms > a->now_ms)
+    if (a->extended.waits_for != 0 && a->extended.waits_until_ms != AGENT_NEVER &&
+        a->extended.waits_until_ms > a->now_ms)
         snprintf(text, size, "No, for at most another %llu s: %.440s",
-                 (unsigned long long)((a->waits_until_ms - a->now_ms) / 1000), reason);
-    else if (a->waits_for != 0)
+                 (unsigned long long)((a->extended.waits_until_ms - a->now_ms) / 1000), reason);
+    else if (a->extended.waits_for != 0)
         snprintf(text, size, "No: %s", reason);
     else
         snprintf(text, size, "No: the arbiter refused it (%s)", reason);
@@ -462,31 +468,31 @@ static void explain_refusal(const struct agent *a, const char *reason, char *tex
 
 void vote_explain(const struct agent *a, char *text, size_t size)
 {
-    const char *reason = a->reason[0] != '\0' ? a->reason : "no reason given";
+    const char *reason = a->verdict.reason[0] != '\0' ? a->verdict.reason : "no reason given";
 
-    if (!a->has_ring)
+    if (!a->core.has_ring)
         snprintf(text, size, "No: corosync has not formed a ring yet");
     else if (election_has_promised(a))
         election_explain_promise(a, text, size);
-    else if (a->cast == AGENT_CAST_NOTHING && without_arbiter_may_vote(a))
+    else if (a->cast.vote == AGENT_CAST_NOTHING && without_arbiter_may_vote(a))
         snprintf(text, size, "No, not yet: the other node may not have noticed that the ring has changed");
-    else if (a->cast == AGENT_CAST_YES && a->override.is_forced)
+    else if (a->cast.vote == AGENT_CAST_YES && a->confirm_off.is_forced)
         snprintf(text, size, "Yes: an administrator has forced it without the arbiter");
-    else if (a->cast == AGENT_CAST_YES && a->elected)
+    else if (a->cast.vote == AGENT_CAST_YES && a->election.is_elected)
         snprintf(text, size, "Yes: this node was elected to continue without the arbiter");
-    else if (a->cast == AGENT_CAST_YES && a->extended_s > 0)
+    else if (a->cast.vote == AGENT_CAST_YES && a->extended.seconds > 0)
         explain_extended(a, text, size);
-    else if (a->cast == AGENT_CAST_YES && a->link != AGENT_READY)
+    else if (a->cast.vote == AGENT_CAST_YES && a->link.state != AGENT_READY)
         explain_absence(a, text, size);
-    else if (a->cast == AGENT_CAST_YES)
+    else if (a->cast.vote == AGENT_CAST_YES)
         snprintf(text, size, "Yes: the arbiter granted it (%s)", reason);
-    else if (a->hung)
+    else if (a->core.hung)
         snprintf(
             text, size,
             "No: corosync does not answer; the device stays disconnected from the arbiter until it does");
-    else if (verdict_is_current(a) && a->verdict == WIRE_VOTE_NACK)
+    else if (verdict_is_current(a) && a->verdict.vote == WIRE_VOTE_NACK)
         explain_refusal(a, reason, text, size);
-    else if (a->link == AGENT_READY)
+    else if (a->link.state == AGENT_READY)
         snprintf(text, size, "No: the arbiter has not decided yet (%s)", reason);
     else
         explain_absence(a, text, size);

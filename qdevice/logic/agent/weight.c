@@ -21,14 +21,15 @@ bool weight_equal(struct wire_weight one, struct wire_weight other)
  */
 static void take_first(struct agent *a, struct wire_weight weight)
 {
-    a->weighing.of_ring = weight;
-    if (weight.is_known && a->ours && !a->run_pending && a->members.count < a->config.node_count)
+    a->weight.of_ring = weight;
+    if (weight.is_known && a->session.ours && !a->heuristics.is_running &&
+        a->core.members.count < a->config.node_count)
         conversation_membership_list(a);
 }
 
 void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted)
 {
-    struct weighing *w = &a->weighing;
+    struct weight_part *w = &a->weight;
 
     if (!w->has_measured)
         take_first(a, weight);
@@ -48,9 +49,9 @@ void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_prom
  */
 void weight_on_ring(struct agent *a)
 {
-    struct weighing *w = &a->weighing;
+    struct weight_part *w = &a->weight;
 
-    if (a->in_sync) /* one failure can cause several rings in a row; keep the first one's weight */
+    if (a->core.in_sync) /* one failure can cause several rings in a row; keep the first one's weight */
         return;
     w->of_ring = a->now_ms < w->failing_since_ms + a->config.timing.ring_change_ms ? w->newest_known : w->now;
 }
