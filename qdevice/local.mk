@@ -6,15 +6,23 @@ noinst_LIBRARIES += libqdevice_logic.a
 libqdevice_logic_a_SOURCES = \
 	qdevice/logic/agent/act.c \
 	qdevice/logic/agent/agent.c \
+	qdevice/logic/agent/cast.c \
 	qdevice/logic/agent/cause.c \
+	qdevice/logic/agent/claim.c \
 	qdevice/logic/agent/confirm_off.c \
 	qdevice/logic/agent/conversation.c \
 	qdevice/logic/agent/election.c \
+	qdevice/logic/agent/explain.c \
+	qdevice/logic/agent/extended.c \
 	qdevice/logic/agent/link.c \
+	qdevice/logic/agent/nodes.c \
 	qdevice/logic/agent/presence.c \
 	qdevice/logic/agent/problem.c \
 	qdevice/logic/agent/rounds.c \
+	qdevice/logic/agent/shutdown.c \
+	qdevice/logic/agent/status.c \
 	qdevice/logic/agent/store.c \
+	qdevice/logic/agent/verdict.c \
 	qdevice/logic/agent/vote.c \
 	qdevice/logic/agent/weight.c \
 	qdevice/logic/agent/without_arbiter.c \

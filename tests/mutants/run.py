@@ -30,7 +30,7 @@ NOT_RULES = {
     "qnetd": "applicants arbiter departure dispatch emit grant_record init owner registry report"
     " services session verdict",
     "qdevice": "act agent cause command_line conversation device_config keys link node_keys presence problem rounds"
-    " store supervisor timing weight",
+    " status supervisor timing weight",
 }
 """All other C files below COMPONENT/logic hold voting rules, so a rule that moves to a new file is still tried."""
 SLOW = {"test_identity", "test_ffsplit", "test_lms"}

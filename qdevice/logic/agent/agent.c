@@ -11,14 +11,14 @@
 
 struct agent *agent_new(void)
 {
-    struct agent *a = q_calloc(1, sizeof(*a));
+    const struct agent initial = {
+        .link.state = AGENT_IDLE,
+        .rounds.next_ms = AGENT_NEVER,
+        .verdict.undecided_until_ms = AGENT_NEVER,
+        .cast = {.vote = AGENT_CAST_NOTHING, .until_ms = AGENT_NEVER},
+    };
 
-    a->link.state = AGENT_IDLE;
-    a->rounds.next_ms = AGENT_NEVER;
-    a->cast.vote = AGENT_CAST_NOTHING;
-    a->cast.until_ms = AGENT_NEVER;
-    a->verdict.undecided_until_ms = AGENT_NEVER;
-    return a;
+    return q_memdup(&initial, sizeof(initial));
 }
 
 static void free_config(struct agent *a)
@@ -39,7 +39,7 @@ void agent_free(struct agent *agent)
         return;
     free_config(agent);
     node_set_fini(&agent->core.members);
-    node_set_fini(&agent->election.group);
+    election_fini(agent);
     free(agent->core.quorum_nodes);
     free(agent);
 }
@@ -126,9 +126,9 @@ static void on_config(struct agent *a, const struct agent_config *config)
     a->configured = true;
     if (other_pace)
         /* Votequorum's timeout for the device has changed. Poll now, and at the new rate from here on. */
-        a->cast.must_repeat = true;
+        cast_repeat(a);
     if (other_hosts) {
-        a->verdict.host = AGENT_HOSTS_MAX; /* the saved indexes refer to the old list of hosts */
+        verdict_on_new_hosts(a);
         a->rounds.host = a->link.peer.host = 0;
         rounds_forget_addresses(a);
         problem_clear(a);
@@ -156,7 +156,7 @@ static void on_config(struct agent *a, const struct agent_config *config)
 static void follow_token(struct agent *a)
 {
     if (a->link.state == AGENT_READY && a->request.stated.lease_ms != a->config.timing.lease_ms &&
-        !a->core.in_sync && a->config.node_count > 1 && a->core.members.count >= a->config.node_count)
+        !a->core.in_sync && nodes_all_in_ring(a))
         link_restart(a, "the ring's timeouts have changed");
 }
 
@@ -208,7 +208,7 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
      */
     if ((a->core.quorate && a->cast.vote == AGENT_CAST_NO) ||
         (!a->core.quorate && a->cast.vote == AGENT_CAST_YES))
-        a->cast.must_repeat = true;
+        cast_repeat(a);
     conversation_quorum_list(a);
 }
 
@@ -242,7 +242,9 @@ static void on_core_lost(struct agent *a, bool ended)
     a->heuristics.is_running = false;
     a->session.number = 0;
     agent_act_note(a, LOG_WARNING, "lost the connection to corosync; waiting for it");
-    vote_on_core_lost(a);
+    confirm_off_expire(a, "corosync has stopped");
+    verdict_forget(a);
+    shutdown_on_core_lost(a);
     if (must_report)
         link_return(a);
 }
@@ -376,10 +378,10 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         if (event->u.stopping != NULL)
             (void)conversation_fields(a, fields_of("stopping=%s", event->u.stopping).line);
         if (!a->shutdown.has_begun)
-            vote_begin_stop(a);
+            shutdown_begin(a);
         return;
     case AGENT_EV_TIME:
-        vote_on_time(a);
+        shutdown_on_time(a);
         if (!a->shutdown.has_begun)
             link_on_time(a);
         return;
@@ -404,71 +406,31 @@ void agent_step(struct agent *agent, const struct agent_event *event, struct act
     conversation_weight(a);
     presence_update(a);
     election_announce(a);
-    vote_finish_stop(a);
+    shutdown_finish(a);
     a->out = NULL;
 }
 
 uint64_t agent_deadline_ms(const struct agent *agent)
 {
-    uint64_t link = agent->shutdown.has_begun ? AGENT_NEVER : link_deadline_ms(agent);
-    uint64_t vote = vote_deadline_ms(agent);
-    uint64_t store = store_deadline_ms(agent);
-    uint64_t election = election_deadline_ms(agent);
-    uint64_t first = MIN(link, vote);
+    const struct agent *a = agent;
+    uint64_t at_ms;
 
-    if (agent->shutdown.is_done)
+    if (a->shutdown.is_done)
         return AGENT_NEVER;
-    first = MIN(first, store);
-    return MIN(first, election);
+    at_ms = a->shutdown.has_begun ? shutdown_deadline_ms(a) : link_deadline_ms(a);
+    at_ms = MIN(at_ms, vote_deadline_ms(a));
+    at_ms = MIN(at_ms, store_deadline_ms(a));
+    return MIN(at_ms, election_deadline_ms(a));
 }
 
-void agent_get_status(const struct agent *agent, struct agent_status *status)
-{
-    const struct agent *a = agent;
-    bool current = wire_ring_id_equal(a->verdict.ring, a->core.ring);
+/* ---- the shell's other calls ---- */
 
-    memset(status, 0, sizeof(*status));
-    status->link = a->link.state != AGENT_IDLE ? a->link.state : a->rounds.phase;
-    status->host = a->rounds.host;
-    status->secured = a->link.secured;
-    status->arbiter_is_ours = a->session.ours;
-    status->arbiter_knows_kap = a->conversation.knows_kap;
-    status->connected_ms = a->session.connected_ms;
-    status->answered_ms = a->session.answered_ms;
-    status->lease_until_ms = a->verdict.vote == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0;
-    status->next_attempt_ms = status->link == AGENT_IDLE ? a->rounds.next_ms : 0;
-    status->cast = a->cast.vote;
-    status->verdict = current ? a->verdict.vote : WIRE_VOTE_UNDEFINED;
-    status->in_sync = a->core.in_sync;
-    status->ring_id = a->core.ring;
-    status->members = &a->core.members;
-    status->quorate = a->core.quorate;
-    status->quorum_nodes = a->core.quorum_nodes;
-    status->quorum_node_count = a->core.quorum_node_count;
-    status->heuristics = a->heuristics.result;
-    status->heuristics_membership = a->heuristics.by_run[AGENT_RUN_MEMBERSHIP];
-    status->heuristics_connect = a->heuristics.by_run[AGENT_RUN_CONNECT];
-    status->heuristics_regular = a->heuristics.by_run[AGENT_RUN_REGULAR];
-    status->weight = a->weight.now;
-    status->weights =
-        a->link.state == AGENT_READY && status->weight.is_known && a->conversation.weights.count > 0
-            ? &a->conversation.weights
-            : NULL;
-    status->stored = a->store.on_disk;
-    status->store_failed = a->store.has_failed;
-    status->available_s = a->link.state == AGENT_READY ? a->conversation.available_s : 0;
-    status->extended_s = a->extended.seconds;
-    status->extended_until_ms = a->extended.until_ms;
-    status->waits_for =
-        a->link.state == AGENT_READY && status->verdict == WIRE_VOTE_NACK ? a->extended.waits_for : 0;
-    status->waits_until_ms = a->extended.waits_until_ms;
-    status->off_outcome = a->confirm_off.outcome;
-    status->elected = a->election.is_elected;
-    status->promised = election_has_promised(a);
-    without_arbiter_explain(a, status->without_arbiter, sizeof(status->without_arbiter));
-    vote_explain(a, status->why, sizeof(status->why));
-    status->presence = a->link.state == AGENT_READY ? a->presence.seen : "";
-    status->presence_ms = a->presence.seen_ms;
-    cause_of_vote(a, status);
-    status->election_is_blocked = election_blocker(a) != NULL && !a->election.is_elected;
+const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request)
+{
+    return confirm_off_why_not(agent, request);
+}
+
+uint32_t agent_watched_node(const struct agent *agent)
+{
+    return election_watched_node(agent);
 }

@@ -142,50 +142,23 @@ void conversation_weight(struct agent *a);
 void conversation_first_lists(struct agent *a);
 
 /* ---- vote.c: what is cast ---- */
-/* Handles the verdict in a message that arrived in this session. */
-void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id ring,
-                     struct wire_bytes reason);
-/* Handles VOTE_INFO, a verdict that is to be confirmed. */
-void vote_on_info(struct agent *a, const struct wire_message *message);
-/* Handles a new ring (a->core.ring), to which the previous ring's verdict does not apply. */
-void vote_on_ring(struct agent *a);
-/* Works out what is to be cast now, and tells the voter if that has changed. Called at the end of every
- * step. */
+/* Decides what is to be cast now, and tells the voter if that has changed. Called in every step. */
 void vote_update(struct agent *a);
+/* Returns when the vote next changes unless something happens, or AGENT_NEVER. */
+uint64_t vote_deadline_ms(const struct agent *a);
+/* Handles a message of this session that carries a vote. */
+void vote_on_message(struct agent *a, const struct wire_message *message);
+/* Handles a new ring, to which the previous ring's verdict does not apply. Call it before in_sync is set. */
+void vote_on_ring(struct agent *a);
+/* Handles the voter's report on a command, and sends the confirmation or INIT that has waited for it. */
 void vote_on_cast_done(struct agent *a, uint64_t sequence);
-/* Returns whether votequorum has accepted the vote that is to be cast. */
-bool vote_is_carried_out(const struct agent *a);
-/* Handles the end of the core, with which every vote ends. */
-void vote_on_core_lost(struct agent *a);
-/* Withdraws the vote, then shuts down cleanly and stops. */
-void vote_begin_stop(struct agent *a);
-/* Stops if the vote is withdrawn and the election handed over. Called at the end of every step. */
-void vote_finish_stop(struct agent *a);
-void vote_on_time(struct agent *a);
-/* Handles the end of the session. Our arbiter's ACK lasts until its lease expires; upstream's ends now. */
-void vote_on_session_end(struct agent *a);
-/*
- * Gives up any vote from another arbiter before INIT is sent, because a node must not use two arbiters at
- * once. Sets init_pending if the withdrawal is not complete yet. A vote from an etcd group is kept, since
- * this host may belong to the same group; vote_is_foreign() checks that later.
- */
-void vote_on_introduction(struct agent *a);
+/* Sends INIT, at once or as soon as another arbiter's vote is withdrawn. */
+void vote_introduce(struct agent *a);
 /*
  * Returns whether this node may still be casting a vote from another etcd group. `group` is the group of the
  * arbiter that has just sent INIT_REPLY.
  */
 bool vote_is_foreign(const struct agent *a, uint64_t group);
-/* Returns whether the previous session's lease is still running, whether its verdict was ACK or NACK. */
-bool vote_resumes(const struct agent *a);
-/* Returns whether this node is reconnecting to an etcd group, and a delay would not cost it quorum. */
-bool vote_can_wait(const struct agent *a);
-/* Returns this node's present hold on the vote, which INIT reports to the arbiter. */
-enum wire_claim vote_claim(const struct agent *a);
-uint64_t vote_lease_until_ms(const struct agent *a);
-/* Returns whether the node is disconnected from the arbiter, but the lease of its last ACK still runs. */
-bool vote_rides(const struct agent *a);
-uint64_t vote_deadline_ms(const struct agent *a);
-void vote_explain(const struct agent *a, char *text, size_t size);
 
 /* ---- weight.c: what this node's services weigh ---- */
 void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted);
@@ -194,46 +167,72 @@ void weight_on_ring(struct agent *a);
 bool weight_equal(struct wire_weight one, struct wire_weight other);
 
 /* ---- store.c: what is kept on disk ---- */
+/* Takes what the state file held when the device started. */
 void store_on_restored(struct agent *a, const struct agent_stored *stored, bool damaged);
-void store_on_stored(struct agent *a, bool ok);
-/* Writes a->store.wanted if it differs from the disk. Called at the end of every step. */
+/* Notes the agreement that the arbiter has asked this node to store. */
+void store_on_agreement(struct agent *a, struct wire_agreement agreement);
+/* Notes that this node has promised the vote to a node, in the election with this number; 0 and 0 end it. */
+void store_on_promise(struct agent *a, uint64_t number, uint32_t node_id);
+/* Returns whether this node has promised the vote to another node, even if that is not on disk yet. */
+bool store_has_promise(const struct agent *a);
+/* Notes that this node has accepted the extended lease with this number. */
+void store_on_lease_begun(struct agent *a, uint64_t number);
+/* Notes that the extended lease with this number, of any node, has ended; 0 is ignored. */
+void store_on_lease_ended(struct agent *a, uint64_t number);
+/* Starts a write if the file lacks a change. Called at the end of every step. */
 void store_update(struct agent *a);
-uint64_t store_deadline_ms(const struct agent *a);
+/* Handles the outcome of a write. */
+void store_on_stored(struct agent *a, bool ok);
 /* Returns whether a change is queued behind an earlier write. It would be lost if the device stopped now. */
 bool store_is_behind(const struct agent *a);
-/* Remembers that the extended lease with this number has ended; 0 is ignored. */
-void store_add_ended(struct agent *a, uint64_t number);
+/* Returns when a failed write is to be repeated, or AGENT_NEVER. */
+uint64_t store_deadline_ms(const struct agent *a);
 
 /* ---- confirm_off.c: the administrator's override ---- */
+/* Returns a sentence that says why a request would be ignored, or NULL if it is acceptable. */
+const char *confirm_off_why_not(const struct agent *a, const struct agent_confirm_off *request);
+/* Handles a request. It takes effect at once, or when an arbiter of ours has answered. */
 void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *request);
 /* Returns whether the list of switched-off nodes has yet to be sent to the arbiter in this session. */
 bool confirm_off_is_due(const struct agent *a);
+/* Notes that the list has been sent, in the request with this number. */
+void confirm_off_on_sent(struct agent *a, uint32_t seq);
 /* Checks whether a SET_OPTION_REPLY answers our confirm-off request, and if so applies the answer. */
 void confirm_off_on_reply(struct agent *a, const struct wire_message *message);
+/* Abandons a pending request. The list of a forced vote is due again in the next session. */
 void confirm_off_on_session_end(struct agent *a);
+/* Ends a forced vote, and abandons a pending request, because the ring's members have changed. */
 void confirm_off_on_members(struct agent *a);
 /* Ends a forced vote, if there is one. */
 void confirm_off_expire(struct agent *a, const char *why);
 
-/* ---- election.c: which node continues if the nodes lose each other while the arbiter is away ---- */
+/* ---- election.c: the pre-election ---- */
+/* Frees what the election has allocated. */
+void election_fini(struct agent *a);
+/* Takes the partner from a new configuration. A different partner ends this node's proposal. */
 void election_on_config(struct agent *a, bool is_first);
+/* Handles a new ring, unless this node was alone and still is. Call it before the extended lease ends. */
+void election_on_shared_ring(struct agent *a);
+/* Handles a change of the process group, after which the partner has to send its state again. */
 void election_on_group(struct agent *a, const uint32_t *members, uint32_t member_count);
+/* Handles a message in the process group. It may elect this node, or release its promise. */
 void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes bytes);
+/* Returns the node whose device must not be seen to cast a vote, or 0. */
+uint32_t election_watched_node(const struct agent *a);
+/* Ends the election, because the watched node's device casts a vote. */
 void election_on_peer_votes(struct agent *a);
+/* Returns the node to which the vote is promised, or 0 if that is unknown. */
+uint32_t election_promised_to(const struct agent *a);
 /* Returns whether confirming that these nodes are off would end a promise of this node. */
 bool election_is_promised_to(const struct agent *a, const struct wire_numbers *nodes);
+/* Ends the promise, because an administrator has confirmed that the other node is off. */
 void election_on_confirm_off(struct agent *a);
-/*
- * Makes or withdraws this node's proposal and promise. Called in every step, before the vote is worked out.
- */
+/* Makes or withdraws this node's proposal and promise. Called in every step, before the vote is decided. */
 void election_update(struct agent *a);
 /* Tells the other device what has changed. Called at the end of every step. */
 void election_announce(struct agent *a);
+/* Returns when the arbiter will have been away for long enough to hold an election, or AGENT_NEVER. */
 uint64_t election_deadline_ms(const struct agent *a);
-/* Returns whether this node has promised the vote to another node, even if that is not on disk yet. */
-bool election_has_promised(const struct agent *a);
-/* Returns the node to which the vote is promised, or 0 if that is unknown. */
-uint32_t election_promised_to(const struct agent *a);
 /* Returns whether a device that is stopping should stay, so that the other node can be elected. */
 bool election_is_handing_over(const struct agent *a);
 /*
@@ -241,36 +240,114 @@ bool election_is_handing_over(const struct agent *a);
  * not configured or a node is missing.
  */
 const char *election_blocker(const struct agent *a);
-void election_explain_promise(const struct agent *a, char *text, size_t size);
 
-/* ---- without_arbiter.c: the extended lease, and what it means to be elected or to have promised ---- */
+/* ---- without_arbiter.c: voting while the arbiter is away ---- */
+/* Returns whether this node may cast YES without the arbiter: by an extended lease, elected, or forced. */
+bool without_arbiter_may_vote(const struct agent *a);
+/* Returns whether this node must cast NO whatever the arbiter says, because it has promised to. */
+bool without_arbiter_must_yield(const struct agent *a);
+/* Returns whether a YES without the arbiter must still wait for the node that has left the ring. */
+bool without_arbiter_must_wait(const struct agent *a);
+/* Handles a new ring; the previous one had the members `former`. Called before vote_on_ring(). */
+void without_arbiter_on_ring(struct agent *a, const struct node_set *former);
+/* Handles a verdict for the present ring. It ends a forced vote, and an ACK ends an elected node's wait. */
+void without_arbiter_on_verdict(struct agent *a);
+/* Dates the voter's permission back to when the core, which hangs, may have stopped. */
+void without_arbiter_on_hung(struct agent *a);
+/* Expires the extended lease, and renews the voter's permission. Called before the vote is decided. */
+void without_arbiter_update(struct agent *a);
+/* Returns when the voter's permission to cast YES without the arbiter expires, unless the agent renews it. */
+uint64_t without_arbiter_valid_until_ms(const struct agent *a);
+/* Returns when without_arbiter_update() next has something to do, or AGENT_NEVER. */
+uint64_t without_arbiter_deadline_ms(const struct agent *a);
+
+/* ---- nodes.c: the node list and the ring ---- */
+/* Returns whether the cluster has several nodes, and the ring is as large as the node list. */
+bool nodes_all_in_ring(const struct agent *a);
+/* Returns whether the ring has exactly half of the nodes, of a cluster that can have extended leases. */
+bool nodes_half_in_ring(const struct agent *a);
+/* Returns the other node of a two-node cluster; 0 in any other cluster. */
+uint32_t nodes_other_of_two(const struct agent *a);
+
+/* ---- cast.c: the commands to the voter ---- */
+/* Tells the voter what to cast for the present ring, unless it knows. voting.h explains the two times. */
+void cast_command(struct agent *a, enum agent_cast vote, uint64_t until_ms, uint64_t next_ring_until_ms);
+/* Makes the next command poll votequorum, even if the vote has not changed. */
+void cast_repeat(struct agent *a);
+/* Notes that the voter has carried out the command with this number. */
+void cast_on_done(struct agent *a, uint64_t sequence);
+/* Returns whether votequorum has accepted the vote that the voter was last told to cast. */
+bool cast_is_carried_out(const struct agent *a);
+
+/* ---- verdict.c: the arbiter's verdict, its lease, and the wait for the next ---- */
+/* Returns whether there is a verdict for the present ring. */
+bool verdict_is_current(const struct agent *a);
+/* Returns when the lease of the last verdict ends, whether that was ACK or NACK. */
+uint64_t verdict_lease_until_ms(const struct agent *a);
+/* Returns when the lease of the last verdict ends if that was an ACK, for any ring. Otherwise returns 0. */
+uint64_t verdict_ack_until_ms(const struct agent *a);
+/* Returns whether the last verdict was an ACK, for any ring, and its lease still runs. */
+bool verdict_ack_holds(const struct agent *a);
+/* Returns whether the node is disconnected from the arbiter, but the lease of its last ACK still runs. */
+bool verdict_rides(const struct agent *a);
+/* Returns whether the previous session's lease is still running, whether its verdict was ACK or NACK. */
+bool verdict_resumes(const struct agent *a);
+/* Starts the wait for a verdict on a new ring. */
+void verdict_on_ring(struct agent *a);
+/* Returns until when votequorum should wait for a verdict on the present ring. */
+uint64_t verdict_wait_until_ms(const struct agent *a);
+/*
+ * Stops waiting for a verdict, so that NO is cast unless the node has a right to vote. A waiting votequorum
+ * keeps showing its previous answer, so whatever ends such a right must also end the wait.
+ */
+void verdict_end_wait(struct agent *a);
+/* Lets votequorum wait for the first session, because the agent begins to connect. */
+void verdict_begin_first_wait(struct agent *a);
+/* Ends the wait for the first session at this time, unless it ends earlier anyway. */
+void verdict_limit_first_wait(struct agent *a, uint64_t until_ms);
+/* Takes the vote in a message of this session. Returns whether it is ACK or NACK for the present ring. */
+bool verdict_on_message(struct agent *a, const struct wire_message *message);
+/* Gives up the verdict and its lease, and does not wait for another. */
+void verdict_forget(struct agent *a);
+/* Discards the reason that the previous session's arbiter gave. */
+void verdict_on_session_begin(struct agent *a);
+/* Handles the end of the session. Our arbiter's ACK lasts until its lease expires; upstream's ends now. */
+void verdict_on_session_end(struct agent *a);
+/* Notes that the list of hosts has changed, so that no host counts as the one that gave the verdict. */
+void verdict_on_new_hosts(struct agent *a);
+
+/* ---- claim.c: what a connecting device says about its vote ---- */
+/* Returns this node's present hold on the vote, which INIT reports to the arbiter. */
+enum wire_claim claim_to_vote(const struct agent *a);
+/* Returns whether this node is reconnecting to an etcd group, and a delay would not cost it quorum. */
+bool claim_can_wait(const struct agent *a);
+
+/* ---- extended.c: the extended lease ---- */
 /* Applies a VOTE_INFO, each of which grants, shortens or ends the extended lease. */
 void extended_on_info(struct agent *a, const struct wire_message *message);
 /* Renews the extended lease, since the arbiter has answered a request. */
 void extended_on_answer(struct agent *a);
 /* Shortens the extended lease to at most this length; 0 ends it. `why` is logged if it ends. */
 void extended_limit(struct agent *a, uint32_t seconds, const char *why);
-/* Returns whether this node may cast YES without the arbiter: by an extended lease, elected, or forced. */
-bool without_arbiter_may_vote(const struct agent *a);
-
-/* Returns whether this node must cast NO whatever the arbiter says, because it has promised to. */
-bool without_arbiter_must_yield(const struct agent *a);
-/* Handles a new ring; the previous one had the members `former`. Called before vote_on_ring. */
-void without_arbiter_on_ring(struct agent *a, const struct node_set *former);
-/* Returns whether the ring has exactly half of the nodes, of a cluster that can have extended leases. */
-bool without_arbiter_is_half(const struct agent *a);
-/* Returns whether a YES without the arbiter must still wait for the node that has left the ring. */
-bool without_arbiter_must_wait(const struct agent *a);
-void without_arbiter_on_hung(struct agent *a);
-/* Expires the extended lease, and renews the voter's permission. Called before the vote is worked out. */
-void without_arbiter_update(struct agent *a);
-/* Returns when the voter's permission to cast YES without the arbiter expires, unless the agent renews it. */
-uint64_t without_arbiter_valid_until_ms(const struct agent *a);
-uint64_t without_arbiter_deadline_ms(const struct agent *a);
-/* Returns the other node of a two-node cluster; 0 in any other cluster. */
-uint32_t without_arbiter_peer(const struct agent *a);
 /* Returns what is left of the extended lease, in seconds; WIRE_FOREVER_S if it has no end. */
 uint32_t extended_left_s(const struct agent *a);
-void without_arbiter_explain(const struct agent *a, char *text, size_t size);
+
+/* ---- explain.c: the status in sentences ---- */
+/* Writes one sentence that says why this node has or lacks the vote. */
+void explain_own_vote(const struct agent *a, char *text, size_t size);
+/* Writes what happens to the vote if the arbiter is away. */
+void explain_without_arbiter(const struct agent *a, char *text, size_t size);
+
+/* ---- shutdown.c: the end of the device ---- */
+/* Begins to withdraw the vote. Without a core there is none, and the agent stops at once. */
+void shutdown_begin(struct agent *a);
+/* Stops cleanly if the vote is withdrawn and the election handed over. Called at the end of every step. */
+void shutdown_finish(struct agent *a);
+/* Stops if the shutdown has taken too long. */
+void shutdown_on_time(struct agent *a);
+/* Stops if a shutdown is waiting for a withdrawal of the vote, which the lost core cannot confirm. */
+void shutdown_on_core_lost(struct agent *a);
+/* Returns when the shutdown will have taken too long, or AGENT_NEVER. */
+uint64_t shutdown_deadline_ms(const struct agent *a);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Explains to programs why this node has or lacks the vote. The line has "vote=CODE", followed by details
- * (common/base/cause.h). vote_explain() gives the same explanation to people, and quorate/logic/words/vote.c
- * has a sentence for each code.
+ * (common/base/cause.h). explain.c gives the same explanation to people, and quorate/logic/words/vote.c has
+ * a sentence for each code.
  */
 #include "common/base/cause.h"
 #include "qdevice/logic/agent/agent_machine.h"

@@ -27,15 +27,13 @@ static const char *check_force(const struct agent *a, const struct wire_numbers 
         if (!node_set_has(&a->core.members, a->nodes[i].node_id) &&
             !wire_numbers_have(nodes, a->nodes[i].node_id))
             return "Quorum can be forced only if all missing nodes are confirmed off";
-    if (election_has_promised(a) && !election_is_promised_to(a, nodes))
+    if (store_has_promise(a) && !election_is_promised_to(a, nodes))
         return "This node has promised the vote to a node that is not among those named";
     return NULL;
 }
 
-const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request)
+const char *confirm_off_why_not(const struct agent *a, const struct agent_confirm_off *request)
 {
-    const struct agent *a = agent;
-
     if (!a->core.has_ring || a->core.hung)
         return "Corosync does not answer, so it is not known which nodes are in the ring";
     for (uint32_t i = 0; i < request->nodes.count; i++) {
@@ -62,7 +60,7 @@ static void take_effect(struct agent *a)
 
 void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *request)
 {
-    if (agent_check_confirm_off(a, request) != NULL)
+    if (confirm_off_why_not(a, request) != NULL)
         return;
     for (uint32_t i = 0; i < request->nodes.count; i++)
         agent_act_note(a, LOG_WARNING, "an administrator has confirmed that node %u is off",
@@ -84,15 +82,15 @@ void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *req
         "Keep the other nodes off until they can reach this one, and bring the arbiter back");
 }
 
-bool agent_is_forced(const struct agent *a)
-{
-    return a->confirm_off.is_forced;
-}
-
 bool confirm_off_is_due(const struct agent *a)
 {
     return (a->confirm_off.outcome == AGENT_OFF_PENDING || a->confirm_off.is_forced) &&
            a->confirm_off.seq == 0;
+}
+
+void confirm_off_on_sent(struct agent *a, uint32_t seq)
+{
+    a->confirm_off.seq = seq;
 }
 
 void confirm_off_on_reply(struct agent *a, const struct wire_message *message)
@@ -114,11 +112,17 @@ void confirm_off_on_reply(struct agent *a, const struct wire_message *message)
     }
 }
 
+/* Stops waiting for the arbiter's answer, if a request is pending. */
+static void abandon_request(struct agent *a)
+{
+    if (a->confirm_off.outcome == AGENT_OFF_PENDING)
+        a->confirm_off.outcome = AGENT_OFF_UNANSWERED;
+}
+
 void confirm_off_on_session_end(struct agent *a)
 {
     a->confirm_off.seq = 0;
-    if (a->confirm_off.outcome == AGENT_OFF_PENDING)
-        a->confirm_off.outcome = AGENT_OFF_UNANSWERED;
+    abandon_request(a);
 }
 
 void confirm_off_expire(struct agent *a, const char *why)
@@ -137,6 +141,5 @@ void confirm_off_expire(struct agent *a, const char *why)
 void confirm_off_on_members(struct agent *a)
 {
     confirm_off_expire(a, "the members have changed");
-    if (a->confirm_off.outcome == AGENT_OFF_PENDING)
-        a->confirm_off.outcome = AGENT_OFF_UNANSWERED;
+    abandon_request(a);
 }

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "common/base/alloc.h"
-#include "common/base/printable.h"
 #include "qdevice/logic/agent/agent_machine.h"
 
 static const struct wire_bytes all_we_know = {NULL, 1};
@@ -35,7 +34,7 @@ static struct wire_device_state present_state(const struct agent *a)
                                       .device_timeout_ms = a->config.timing.device_timeout_ms,
                                       .ring_change_ms = a->config.timing.ring_change_ms,
                                       .heuristics_ms = owes_report ? a->config.heuristics_ms : 0,
-                                      .promised = election_has_promised(a),
+                                      .promised = store_has_promise(a),
                                       .elected = a->election.is_elected,
                                       .forced = a->confirm_off.is_forced,
                                       .stale_waits = a->config.stale_waits,
@@ -46,7 +45,7 @@ void conversation_preinit(struct agent *a)
 {
     struct wire_message *m = begin(a, WIRE_PREINIT, WIRE_HAS(WIRE_TLV_CLUSTER_NAME));
 
-    if (vote_can_wait(a))
+    if (claim_can_wait(a))
         m->present |= WIRE_HAS_CAN_WAIT;
     m->u.preinit.cluster_name =
         (struct wire_bytes){(const uint8_t *)a->cluster_name, strlen(a->cluster_name)};
@@ -56,17 +55,13 @@ void conversation_preinit(struct agent *a)
 void conversation_init(struct agent *a)
 {
     link_begin_step(a, AGENT_INIT);
-    a->vote.init_pending = false;
-    vote_on_introduction(a);
-    if (!a->vote.init_pending)
-        conversation_send_init(a);
+    vote_introduce(a);
 }
 
 void conversation_send_init(struct agent *a)
 {
     struct wire_message *m;
 
-    a->vote.init_pending = false;
     a->request.init_sent_ms = a->now_ms;
     m = begin(a, WIRE_INIT,
               WIRE_HAS(WIRE_TLV_SUPPORTED_MESSAGES) | WIRE_HAS(WIRE_TLV_SUPPORTED_OPTIONS) |
@@ -75,7 +70,7 @@ void conversation_send_init(struct agent *a)
                   WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_LEASE | WIRE_HAS_INSTANCE | WIRE_HAS_DEVICE_STATE);
     a->request.stated = a->config.timing;
     a->request.told_state = present_state(a);
-    a->request.told_state.claim = (uint8_t)vote_claim(a);
+    a->request.told_state.claim = (uint8_t)claim_to_vote(a);
     m->u.init.state = a->request.told_state;
     m->u.init.state.extended_s = a->now_ms < a->extended.until_ms ? a->extended.seconds : 0;
     m->u.init.state.extended_number = a->store.wanted.lease_number;
@@ -226,7 +221,7 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     a->session.group = reply->group;
     a->conversation.knows_kap = lists_u16(reply->supported_options, WIRE_TLV_KEEP_ACTIVE_PARTITION);
     a->request.lists_sent = false;
-    a->verdict.reason[0] = '\0';
+    verdict_on_session_begin(a);
     a->presence.seen[0] = '\0';
     a->presence.about_host_sent = false;
     a->conversation.available_s = 0;
@@ -280,7 +275,7 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
      * arbiter of the group may have served the cluster in the meantime (qnetd/logic/extended.c).
      */
     if (reply->group != 0 && a->request.told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
-        vote_claim(a) != WIRE_CLAIM_SOLE_HOLDER) {
+        claim_to_vote(a) != WIRE_CLAIM_SOLE_HOLDER) {
         link_drop(a, OBSTACLE_UNKNOWN, "it answered only after this node had lost the vote");
         return;
     }
@@ -298,7 +293,7 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
     if (a->heuristics.is_running) /* the heuristics already run for a new ring, and that result will do */
         return;
     /* Report the previous heuristics result, because the running lease could end during a new run. */
-    if (vote_resumes(a) && a->heuristics.result != WIRE_HEURISTICS_UNDEFINED) {
+    if (verdict_resumes(a) && a->heuristics.result != WIRE_HEURISTICS_UNDEFINED) {
         conversation_first_lists(a);
         return;
     }
@@ -346,7 +341,7 @@ static void send_endings(struct agent *a)
     m->u.set_option.ended = a->request.told_ended = a->store.wanted.ended;
     m->u.set_option.off = a->confirm_off.nodes;
     if (confirm_off_is_due(a))
-        a->confirm_off.seq = m->seq;
+        confirm_off_on_sent(a, m->seq);
     agent_act_send(a, m);
 }
 
@@ -498,22 +493,6 @@ static void on_echo_reply(struct agent *a, uint32_t seq)
     link_on_answer(a);
 }
 
-/*
- * Handles a message with a vote. Like the reason, the cause is stored only if it is about the present ring.
- */
-static void on_vote(struct agent *a, const struct wire_message *message)
-{
-    if (message->u.vote.reason.size > 0 && wire_ring_id_equal(message->u.vote.ring_id, a->core.ring)) {
-        printable_text(message->fields.data, message->fields.size, a->verdict.cause,
-                       sizeof(a->verdict.cause));
-        a->verdict.cause_ms = a->now_ms;
-    }
-    if (message->type == WIRE_VOTE_INFO)
-        vote_on_info(a, message);
-    else
-        vote_on_verdict(a, message->u.vote.vote, message->u.vote.ring_id, message->u.vote.reason);
-}
-
 void conversation_on_message(struct agent *a, const struct wire_message *message)
 {
     bool greeting = message->type == WIRE_PREINIT_REPLY || message->type == WIRE_INIT_REPLY;
@@ -552,7 +531,7 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
     case WIRE_NODE_LIST_REPLY:
     case WIRE_ASK_FOR_VOTE_REPLY:
     case WIRE_HEURISTICS_CHANGE_REPLY:
-        on_vote(a, message);
+        vote_on_message(a, message);
         return;
     case WIRE_SET_OPTION_REPLY:
         if ((message->present & WIRE_HAS_WEIGHTS) != 0)
@@ -560,7 +539,7 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
         if ((message->present & WIRE_HAS_FIELDS) != 0)
             presence_on_fields(a, message->fields);
         if ((message->present & WIRE_HAS_AGREEMENT) != 0)
-            a->store.wanted.agreement = message->u.set_option.agreement;
+            store_on_agreement(a, message->u.set_option.agreement);
         if ((message->present & WIRE_HAS_EXTENDED) != 0)
             a->conversation.available_s = message->u.set_option.extended.seconds;
         confirm_off_on_reply(a, message);

@@ -19,14 +19,12 @@
  *   u64 proposal   the number with which the sender proposes itself; 0: none
  *   u64 promise    the number to which the sender has promised; 0: none
  *   u64 released   a promise of the partner that has ended; 0: none
- *   u64 ended      the sender's newest extended lease, if that has ended (without_arbiter.c). Only this
+ *   u64 ended      the sender's newest extended lease, if that has ended (extended.c). Only this
  *                  field matters in clusters without pre-election
  *
  * Answers name the number that they refer to, and no number is used twice. So a late message, even from a
  * process that has ended, can neither elect a node nor release a promise that is still needed.
  */
-#include <stdio.h>
-
 #include "common/base/hash.h"
 #include "qdevice/logic/agent/agent_machine.h"
 
@@ -85,7 +83,7 @@ static bool is_away(const struct agent *a)
 static bool is_served(const struct agent *a)
 {
     return a->link.state == AGENT_READY && a->verdict.vote == WIRE_VOTE_ACK &&
-           a->verdict.session == a->session.number && wire_ring_id_equal(a->verdict.ring, a->core.ring);
+           a->verdict.session == a->session.number && verdict_is_current(a);
 }
 
 static bool both_are_served(const struct agent *a)
@@ -130,9 +128,7 @@ static void withdraw(struct agent *a, const char *why)
     if (!a->election.is_elected)
         return;
     a->election.is_elected = false;
-    /* Stop waiting for a verdict. During a wait, votequorum would keep counting the elected node's YES. */
-    if (a->verdict.deadline_ms > a->now_ms)
-        a->verdict.deadline_ms = a->now_ms;
+    verdict_end_wait(a); /* a waiting votequorum would keep counting the elected node's YES */
     agent_act_note(a, LOG_NOTICE, "this node is no longer elected: %s", why);
 }
 
@@ -167,10 +163,8 @@ static const char *why_withdraw(const struct agent *a)
  * the partner is just shutting down. But if it casts a vote, it must now be running upstream's device, which
  * ignores the promise.
  */
-uint32_t agent_watched_node(const struct agent *agent)
+uint32_t election_watched_node(const struct agent *a)
 {
-    const struct agent *a = agent;
-
     return a->election.is_elected && ring_is_pair(a) && !a->election.knows_peer && !a->core.hung &&
                    !a->core.in_sync
                ? a->election.partner
@@ -179,7 +173,7 @@ uint32_t agent_watched_node(const struct agent *agent)
 
 void election_on_peer_votes(struct agent *a)
 {
-    if (agent_watched_node(a) != 0)
+    if (election_watched_node(a) != 0)
         withdraw(a, "the other node's device casts a vote, and does not take part");
 }
 
@@ -190,7 +184,7 @@ void election_on_peer_votes(struct agent *a)
  */
 static bool should_propose(const struct agent *a)
 {
-    if (!both_take_part(a) || a->shutdown.has_begun || election_has_promised(a))
+    if (!both_take_part(a) || a->shutdown.has_begun || store_has_promise(a))
         return false;
     if (peer_is(a, STOPPING))
         return !both_are_served(a);
@@ -218,11 +212,6 @@ static void become_elected(struct agent *a)
 
 /* ---- promising ---- */
 
-bool election_has_promised(const struct agent *a)
-{
-    return a->store.wanted.promise != 0;
-}
-
 uint32_t election_promised_to(const struct agent *a)
 {
     return a->store.wanted.promised_to != 0 ? a->store.wanted.promised_to : a->election.partner;
@@ -230,7 +219,7 @@ uint32_t election_promised_to(const struct agent *a)
 
 static bool promise_is_stored(const struct agent *a)
 {
-    return election_has_promised(a) && a->store.on_disk.promise == a->store.wanted.promise &&
+    return store_has_promise(a) && a->store.on_disk.promise == a->store.wanted.promise &&
            !a->store.is_writing && !a->store.has_failed;
 }
 
@@ -238,10 +227,9 @@ static void promise(struct agent *a)
 {
     withdraw(a, "the other node has proposed itself");
     extended_limit(a, 0, "the other node is being elected");
-    a->store.wanted.promise = a->election.peer.proposal;
-    a->store.wanted.promised_to = a->election.partner;
+    store_on_promise(a, a->election.peer.proposal, a->election.partner);
     a->election.has_logged_failure = false;
-    a->cast.must_repeat = true; /* the promise is announced only once the voter has cast this NO */
+    cast_repeat(a); /* the promise is announced only once the voter has cast this NO */
     agent_act_note(a, LOG_NOTICE,
                    "this node promises the vote to node %u: from now on it has no quorum without that node",
                    a->election.partner);
@@ -250,8 +238,7 @@ static void promise(struct agent *a)
 /* Ends the promise without waiting for the disk. If that write fails, a restart brings the promise back. */
 static void end_promise(struct agent *a, const char *why)
 {
-    a->store.wanted.promise = 0;
-    a->store.wanted.promised_to = 0;
+    store_on_promise(a, 0, 0);
     agent_act_note(a, LOG_NOTICE, "the promise to the other node has ended: %s", why);
 }
 
@@ -263,7 +250,7 @@ static void end_promise(struct agent *a, const char *why)
  */
 static bool has_outgrown_promise(const struct agent *a)
 {
-    uint32_t peer = without_arbiter_peer(a), promised_to = a->store.wanted.promised_to;
+    uint32_t peer = nodes_other_of_two(a), promised_to = a->store.wanted.promised_to;
 
     if (!a->core.has_ring || (peer != 0 && (peer == promised_to || promised_to == 0)))
         return false;
@@ -289,7 +276,7 @@ static void log_failure(struct agent *a)
 
 bool election_is_promised_to(const struct agent *a, const struct wire_numbers *nodes)
 {
-    return election_has_promised(a) &&
+    return store_has_promise(a) &&
            (a->store.wanted.promised_to == 0 || wire_numbers_have(nodes, a->store.wanted.promised_to));
 }
 
@@ -379,7 +366,7 @@ void election_announce(struct agent *a)
     struct election_part *e = &a->election;
     const struct election_state state = own_state(a);
 
-    if (a->shutdown.is_done || !a->core.has_ring || e->group.count < 2 || !vote_is_carried_out(a) ||
+    if (a->shutdown.is_done || !a->core.has_ring || e->group.count < 2 || !cast_is_carried_out(a) ||
         (equal(&state, &e->announced) && !e->must_repeat))
         return;
     e->announced = state;
@@ -409,7 +396,7 @@ void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes by
         e->has_logged_message = true;
         return;
     }
-    store_add_ended(a, state.ended);
+    store_on_lease_ended(a, state.ended);
     if (node_id != e->partner)
         return;
     if (state.partner != a->config.node_id)
@@ -417,7 +404,7 @@ void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes by
     e->peer = state;
     e->knows_peer = true;
     e->must_repeat = e->must_repeat || peer_is(a, ASKS);
-    if (election_has_promised(a) && state.released == a->store.wanted.promise && state.proposal == 0)
+    if (store_has_promise(a) && state.released == a->store.wanted.promise && state.proposal == 0)
         end_promise(a, "that node has released it");
     if (e->proposal != 0 && !a->election.is_elected && state.promise == e->proposal && peer_is(a, STORED))
         become_elected(a);
@@ -425,11 +412,16 @@ void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes by
 
 /* ---- the step ---- */
 
+void election_fini(struct agent *a)
+{
+    node_set_fini(&a->election.group);
+}
+
 /* The partner is remembered when the node list grows, so that the two nodes can still release a promise. */
 void election_on_config(struct agent *a, bool is_first)
 {
     struct election_part *e = &a->election;
-    uint32_t partner = without_arbiter_peer(a);
+    uint32_t partner = nodes_other_of_two(a);
 
     if (is_first)
         e->reached_ms = a->now_ms;
@@ -438,6 +430,11 @@ void election_on_config(struct agent *a, bool is_first)
     withdraw(a, "the node list has changed");
     e->partner = partner;
     forget_peer(a);
+}
+
+void election_on_shared_ring(struct agent *a)
+{
+    a->election.was_holder = a->election.was_holder || a->extended.seconds > 0;
 }
 
 void election_update(struct agent *a)
@@ -453,7 +450,7 @@ void election_update(struct agent *a)
         e->was_holder = false;
     /* In a two-node cluster, join whatever the setting is: the other node may need its promise released. */
     if (!e->has_joined && a->core.has_ring &&
-        (a->config.node_count == 2 || election_has_promised(a) || a->store.on_disk.agreement.seconds > 0)) {
+        (a->config.node_count == 2 || store_has_promise(a) || a->store.on_disk.agreement.seconds > 0)) {
         e->has_joined = true;
         agent_act_join(a);
     }
@@ -462,9 +459,9 @@ void election_update(struct agent *a)
         withdraw(a, why);
     if (both_take_part(a) && e->peer.proposal != 0 && e->peer.proposal != a->store.wanted.promise)
         promise(a);
-    if (election_has_promised(a) && has_outgrown_promise(a))
+    if (store_has_promise(a) && has_outgrown_promise(a))
         end_promise(a, "the node list has changed");
-    if (election_has_promised(a))
+    if (store_has_promise(a))
         log_failure(a);
     if (e->proposal == 0 && should_propose(a))
         propose(a);
@@ -499,28 +496,9 @@ const char *election_blocker(const struct agent *a)
         return "the other node's device is not running, or is upstream's";
     if (!peer_is(a, ELIGIBLE))
         return "the other node has a different without_arbiter setting or node list";
-    if (election_has_promised(a) && a->store.has_failed &&
-        a->store.on_disk.promise != a->store.wanted.promise)
+    if (store_has_promise(a) && a->store.has_failed && a->store.on_disk.promise != a->store.wanted.promise)
         return "this node cannot write its promise to disk; see the log";
     if (e->proposal != 0 && !a->election.is_elected)
         return "the other node has not stored its promise yet; see its log";
     return NULL;
-}
-
-void election_explain_promise(const struct agent *a, char *text, size_t size)
-{
-    uint32_t partner = election_promised_to(a);
-
-    if (partner == 0)
-        snprintf(text, size,
-                 "No: this node promised the vote to another node before the node list changed. Start all "
-                 "nodes, or if that node is switched off, run quorate confirm-off NODE");
-    else if (node_set_has(&a->core.members, partner))
-        snprintf(text, size,
-                 "No: this node has promised the vote to node %u, and needs none while both are up", partner);
-    else
-        snprintf(text, size,
-                 "No: this node has promised the vote to node %u, which may be running without the arbiter. "
-                 "If node %u is switched off, run quorate confirm-off %u",
-                 partner, partner, partner);
 }

@@ -57,7 +57,8 @@ static void note_problem(struct agent *a, enum obstacle obstacle, const char *te
 static void forget_connection(struct agent *a)
 {
     if (a->link.state == AGENT_READY) {
-        vote_on_session_end(a);
+        confirm_off_on_session_end(a);
+        verdict_on_session_end(a);
         a->request.lists_sent = false;
         a->session.connected_ms = 0;
     }
@@ -150,7 +151,7 @@ void link_return(struct agent *a)
 {
     if (a->link.state != AGENT_IDLE || a->shutdown.has_begun)
         return;
-    a->verdict.first_wait_until_ms = AGENT_NEVER;
+    verdict_begin_first_wait(a);
     rounds_start(a);
 }
 
@@ -209,8 +210,7 @@ void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certifi
     a->link.has_certificate = has_certificate;
     a->link.secured = false;
     /* Each step of the handshake has its own timeout, but votequorum does not wait for their sum. */
-    a->verdict.first_wait_until_ms =
-        MIN(a->verdict.first_wait_until_ms, attempt->began_ms + a->config.timing.connect_timeout_ms);
+    verdict_limit_first_wait(a, attempt->began_ms + a->config.timing.connect_timeout_ms);
     agent_act_adopt(a);
     link_begin_step(a, AGENT_PREINIT);
     conversation_preinit(a);

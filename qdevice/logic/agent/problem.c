@@ -41,7 +41,7 @@ static bool store(struct agent *a, const struct endpoint *at, enum problem_rank 
 {
     struct problem_part *p = &a->problem;
 
-    a->verdict.first_wait_until_ms = 0;
+    verdict_limit_first_wait(a, 0); /* the first failure ends the wait */
     if (rank < p->rank && !endpoint_equal(at, &p->at))
         return false;
     p->at = *at;

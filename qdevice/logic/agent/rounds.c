@@ -297,7 +297,7 @@ static void count_failed_host(struct agent *a)
  */
 static bool needs_long_pause(const struct agent *a)
 {
-    if (vote_rides(a) || without_arbiter_may_vote(a))
+    if (verdict_rides(a) || without_arbiter_may_vote(a))
         return false;
     return a->rounds.host == 0 && a->rounds.refusals.hosts >= a->config.host_count &&
            a->now_ms - a->rounds.refusals.since_ms >= REFUSED_MS;
@@ -365,7 +365,7 @@ static void end_round(struct agent *a)
     /*
      * While a lease runs out, a slow host must not draw this node away from the arbiter that has granted it.
      */
-    if (a->config.host_count > 1 && vote_rides(a))
+    if (a->config.host_count > 1 && verdict_rides(a))
         close_attempts(a, "it is now another host's turn");
     a->rounds.host = (a->rounds.host + 1) % a->config.host_count;
     if (a->session.group != 0 && r->failed < a->config.host_count) {
@@ -582,7 +582,7 @@ static bool must_ask_again(const struct agent *a)
 {
     const struct rounds_part *r = &a->rounds;
 
-    if (a->link.state != AGENT_IDLE || vote_rides(a))
+    if (a->link.state != AGENT_IDLE || verdict_rides(a))
         return false;
     return r->hosts[a->rounds.host].lookup_count > 1 && !r->has_asked_again;
 }
@@ -627,7 +627,7 @@ void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate)
     }
     /* The first NO is due when an earlier attempt is overdue, and the handshake must not delay that. */
     if (r->attempt_count > 0 && r->attempts[0].conn < conn)
-        a->verdict.first_wait_until_ms = MIN(a->verdict.first_wait_until_ms, r->attempts[0].overdue_ms);
+        verdict_limit_first_wait(a, r->attempts[0].overdue_ms);
     enter_phase(a, AGENT_CONNECTING, a->now_ms);
     link_adopt(a, &attempt, has_certificate);
 }

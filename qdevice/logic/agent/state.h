@@ -49,7 +49,7 @@ struct conversation_part {
 
 /* The messages that have to wait until the voter has carried out the present command. */
 struct vote_part {
-    bool confirm_pending; /* a VOTE_INFO is to be confirmed */
+    uint64_t confirm_conn; /* the connection whose VOTE_INFO is to be confirmed, or 0 */
     uint32_t confirm_seq;
     enum wire_vote confirm_vote;
     bool init_pending; /* INIT waits until another arbiter's vote has been withdrawn */

@@ -20,7 +20,28 @@ static bool equal(const struct agent_stored *a, const struct agent_stored *b)
            wire_numbers_equal(&a->ended, &b->ended);
 }
 
-void store_add_ended(struct agent *a, uint64_t number)
+void store_on_agreement(struct agent *a, struct wire_agreement agreement)
+{
+    a->store.wanted.agreement = agreement;
+}
+
+void store_on_promise(struct agent *a, uint64_t number, uint32_t node_id)
+{
+    a->store.wanted.promise = number;
+    a->store.wanted.promised_to = node_id;
+}
+
+bool store_has_promise(const struct agent *a)
+{
+    return a->store.wanted.promise != 0;
+}
+
+void store_on_lease_begun(struct agent *a, uint64_t number)
+{
+    a->store.wanted.lease_number = number;
+}
+
+void store_on_lease_ended(struct agent *a, uint64_t number)
 {
     struct wire_numbers *ended = &a->store.wanted.ended;
 
@@ -42,7 +63,7 @@ void store_on_restored(struct agent *a, const struct agent_stored *stored, bool 
                                          .promise = setting_s == WIRE_FOREVER_S ? UNKNOWN_NUMBER : 0};
 
     a->store.on_disk = a->store.wanted = damaged ? unknown : *stored;
-    store_add_ended(a, a->store.on_disk.lease_number);
+    store_on_lease_ended(a, a->store.on_disk.lease_number);
 }
 
 void store_on_stored(struct agent *a, bool ok)
