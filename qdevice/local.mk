@@ -12,13 +12,17 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/agent/confirm_off.c \
 	qdevice/logic/agent/conversation.c \
 	qdevice/logic/agent/election.c \
+	qdevice/logic/agent/endpoint.c \
 	qdevice/logic/agent/explain.c \
 	qdevice/logic/agent/extended.c \
+	qdevice/logic/agent/heuristics.c \
 	qdevice/logic/agent/link.c \
 	qdevice/logic/agent/nodes.c \
 	qdevice/logic/agent/presence.c \
 	qdevice/logic/agent/problem.c \
+	qdevice/logic/agent/request.c \
 	qdevice/logic/agent/rounds.c \
+	qdevice/logic/agent/session.c \
 	qdevice/logic/agent/shutdown.c \
 	qdevice/logic/agent/status.c \
 	qdevice/logic/agent/store.c \

@@ -115,6 +115,7 @@ static void on_config(struct agent *a, const struct agent_config *config)
     bool other_kap = a->configured && a->config.keep_active_partition != config->keep_active_partition;
     bool other_pace = a->configured && a->config.timing.device_timeout_ms != config->timing.device_timeout_ms;
     bool heuristics_off = a->configured && a->config.heuristics_active && !config->heuristics_active;
+    bool had_result = false;
 
     assert(config->host_count >= 1 && config->host_count <= AGENT_HOSTS_MAX);
     if (a->configured && !same_node_ids(a, config))
@@ -127,25 +128,20 @@ static void on_config(struct agent *a, const struct agent_config *config)
     if (other_pace)
         /* Votequorum's timeout for the device has changed. Poll now, and at the new rate from here on. */
         cast_repeat(a);
-    if (other_hosts) {
-        verdict_on_new_hosts(a);
-        a->rounds.host = a->link.peer.host = 0;
-        rounds_forget_addresses(a);
-        problem_clear(a);
-    }
-    heuristics_off = heuristics_off && a->heuristics.result != WIRE_HEURISTICS_UNDEFINED;
+    if (other_hosts)
+        link_on_new_hosts(a);
     if (heuristics_off)
-        a->heuristics.result = WIRE_HEURISTICS_UNDEFINED;
+        had_result = agent_heuristics_on_switched_off(a);
     if (restart != NULL) {
         link_restart(a, restart);
         return;
     }
     if (other_nodes)
-        conversation_config_list(a);
+        request_config_list(a);
     if (other_kap)
-        conversation_keep_active(a);
-    if (heuristics_off)
-        conversation_membership_list(a); /* no other message can reset the heuristics to "undefined" */
+        request_keep_active(a);
+    if (had_result)
+        request_membership_list(a); /* no other message can reset the heuristics to "undefined" */
 }
 
 /*
@@ -182,13 +178,7 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
         link_leave(a, false); /* a connection may still be open for on_core_lost()'s report */
         link_begin(a);
     }
-    if (!a->config.heuristics_active) {
-        conversation_membership_list(a);
-        return;
-    }
-    a->heuristics.is_running = true;
-    a->heuristics.sequence++;
-    agent_act_heuristics(a, AGENT_RUN_MEMBERSHIP, 0);
+    agent_heuristics_on_ring(a);
 }
 
 static void on_quorum(struct agent *a, const struct agent_event *event)
@@ -209,7 +199,7 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
     if ((a->core.quorate && a->cast.vote == AGENT_CAST_NO) ||
         (!a->core.quorate && a->cast.vote == AGENT_CAST_YES))
         cast_repeat(a);
-    conversation_quorum_list(a);
+    request_quorum_list(a);
 }
 
 /*
@@ -225,22 +215,22 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
 static void on_core_lost(struct agent *a, bool ended)
 {
     bool was_quorate = a->core.has_quorum && a->core.quorate;
-    bool must_report = a->extended.seconds > 0 && !(ended && a->request.lists_sent);
+    bool must_report = a->extended.seconds > 0 && !(ended && request_has_reported(a));
 
     extended_limit(a, 0, "corosync has stopped");
     if (must_report)
-        conversation_state(a);
+        request_state(a);
     a->core.quorate = false;
     /* Report the loss of quorum, because our arbiter waits for that report after a NACK. */
     if (ended && was_quorate)
-        conversation_quorum_list(a);
+        request_quorum_list(a);
     if (a->core.has_ring)
         link_leave(a, ended);
     a->core.has_ring = false;
     a->core.has_quorum = false;
     a->core.in_sync = false;
-    a->heuristics.is_running = false;
-    a->session.number = 0;
+    agent_heuristics_on_core_lost(a);
+    agent_session_on_core_lost(a);
     agent_act_note(a, LOG_WARNING, "lost the connection to corosync; waiting for it");
     confirm_off_expire(a, "corosync has stopped");
     verdict_forget(a);
@@ -267,35 +257,6 @@ static void on_core_hung(struct agent *a, bool hung)
     agent_act_resolved(a, CONDITION_COROSYNC_HUNG);
     if (a->core.has_ring)
         link_return(a);
-}
-
-/* ---- heuristics ---- */
-
-static void on_heuristics(struct agent *a, const struct agent_event *event)
-{
-    enum agent_run run = event->u.heuristics.run;
-    enum wire_heuristics result = event->u.heuristics.result;
-    bool changed = a->heuristics.result != result;
-
-    if (run != AGENT_RUN_REGULAR &&
-        (!a->heuristics.is_running || event->u.heuristics.sequence != a->heuristics.sequence))
-        return;
-    if (run == AGENT_RUN_REGULAR && a->heuristics.is_running)
-        return; /* outdated: a newer run is under way */
-    if (!a->config.heuristics_active)
-        result = WIRE_HEURISTICS_UNDEFINED;
-    a->heuristics.by_run[run] = result;
-    a->heuristics.result = result;
-    if (run == AGENT_RUN_REGULAR) {
-        if (changed)
-            conversation_heuristics(a);
-        return;
-    }
-    a->heuristics.is_running = false;
-    if (a->link.state == AGENT_READY && !a->request.lists_sent)
-        conversation_first_lists(a);
-    else if (run == AGENT_RUN_MEMBERSHIP)
-        conversation_membership_list(a);
 }
 
 /* ---- the step ---- */
@@ -327,14 +288,14 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         on_core_hung(a, event->u.core_hung.hung);
         return;
     case AGENT_EV_RESOLVED:
-        rounds_on_resolved(a, event->conn, event->u.resolved);
+        link_on_resolved(a, event->conn, event->u.resolved);
         return;
     case AGENT_EV_CONNECTED:
-        rounds_on_connected(a, event->conn, event->u.connected.has_certificate);
+        link_on_connected(a, event->conn, event->u.connected.has_certificate);
         return;
     case AGENT_EV_SECURED:
         if (is_about_connection)
-            link_on_secured(a);
+            conversation_on_secured(a);
         return;
     case AGENT_EV_MESSAGE:
         if (is_about_connection)
@@ -354,7 +315,7 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         vote_on_cast_done(a, event->u.cast_done.sequence);
         return;
     case AGENT_EV_HEURISTICS:
-        on_heuristics(a, event);
+        agent_heuristics_on_result(a, event);
         return;
     case AGENT_EV_WEIGHT:
         weight_on_measured(a, event->u.measured.weight, event->u.measured.is_promoted);
@@ -376,7 +337,7 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         return;
     case AGENT_EV_SHUTDOWN:
         if (event->u.stopping != NULL)
-            (void)conversation_fields(a, fields_of("stopping=%s", event->u.stopping).line);
+            (void)request_fields(a, fields_of("stopping=%s", event->u.stopping).line);
         if (!a->shutdown.has_begun)
             shutdown_begin(a);
         return;
@@ -402,8 +363,8 @@ void agent_step(struct agent *agent, const struct agent_event *event, struct act
     election_update(a);
     vote_update(a);
     store_update(a);
-    conversation_state(a);
-    conversation_weight(a);
+    request_state(a);
+    request_weight(a);
     presence_update(a);
     election_announce(a);
     shutdown_finish(a);
@@ -424,6 +385,12 @@ uint64_t agent_deadline_ms(const struct agent *agent)
 }
 
 /* ---- the shell's other calls ---- */
+
+void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes,
+                         uint32_t quorum_digest)
+{
+    presence_describe_host(agent, hosts_arbiter, is_read_only, expected_votes, quorum_digest);
+}
 
 const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request)
 {

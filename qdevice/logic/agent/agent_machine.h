@@ -32,6 +32,12 @@ void agent_act_condition(struct agent *a, enum condition_code code, int priority
 void agent_act_resolved(struct agent *a, enum condition_code code);
 
 /* ---- presence.c: what the arbiter sees of the cluster ---- */
+/* Sets what to tell our arbiter about this host; see agent_describe_host(). */
+void presence_describe_host(struct agent *a, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes,
+                            uint32_t quorum_digest);
+/* Forgets what the previous session's arbiter saw, and what it was told. */
+void presence_on_session_begin(struct agent *a);
+/* Takes the arbiter's fields: either what it sees of the cluster, or a warning about a duplicate node. */
 void presence_on_fields(struct agent *a, struct wire_bytes fields);
 /* Describes this host to the arbiter if that is due, and expires a warning. Called after every step. */
 void presence_update(struct agent *a);
@@ -53,14 +59,20 @@ void problem_note_refusal(struct agent *a, enum obstacle obstacle, const char *t
 void problem_on_failed_lookup(struct agent *a, size_t host, const char *error);
 /* Notes that a lookup has succeeded. A problem at an address that is gone no longer hides other problems. */
 void problem_on_addresses(struct agent *a, size_t host);
+/* Removes the problem from the status. Its condition lasts until a session works. */
 void problem_clear(struct agent *a);
+/* Ends the condition, if there is one. */
+void problem_on_working_session(struct agent *a);
 
 /* ---- rounds.c: lookups and TCP attempts ---- */
-bool endpoint_equal(const struct endpoint *one, const struct endpoint *other);
+/* Goes back to the first host, and forgets the problem of earlier rounds. */
+void rounds_rewind(struct agent *a);
 /* Each of these resets the backoff, and starts a round: at once, or after the shortest pause. */
 void rounds_start(struct agent *a);
 void rounds_start_after_pause(struct agent *a);
-/* Resets the backoff, and starts a round without a lookup, in which a->link.peer comes last. */
+/* Resets the backoff, and starts a round for the next host. */
+void rounds_start_at_next_host(struct agent *a);
+/* Resets the backoff, and starts a round without a lookup, in which the connection's address comes last. */
 void rounds_start_at_next_address(struct agent *a);
 /* Continues the round whose winner has failed. */
 void rounds_resume(struct agent *a);
@@ -68,78 +80,79 @@ void rounds_resume(struct agent *a);
 void rounds_stop(struct agent *a);
 /* Stops the rounds because a session has begun. */
 void rounds_on_ready(struct agent *a);
-/* Closes all lookups and attempts, and discards the results of earlier lookups. */
-void rounds_forget_addresses(struct agent *a);
+/* Closes all lookups and attempts, discards the results of earlier lookups, and rewinds. */
+void rounds_on_new_hosts(struct agent *a);
+/* Returns whether the rounds have started, and not been stopped. A pause counts as running. */
 bool rounds_are_running(const struct agent *a);
 /* Returns whether some host or address has not had its first chance since the rounds started. */
 bool rounds_have_untried(const struct agent *a);
-/* Returns whether the last successful lookup of the endpoint's host had its address. */
-bool rounds_know(const struct agent *a, const struct endpoint *endpoint);
 /* Notes that the connection is about to fail because of this node's certificate, or the arbiter's. */
 void rounds_note_refused_certificate(struct agent *a);
 /* Returns to the normal pace of attempts. A long pause after refused certificates ends at once. */
 void rounds_forget_refusals(struct agent *a);
-/* Each of these handles the outcome of the lookup or attempt `conn`, and ignores one that has ended. */
-void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result);
-void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate);
+/* Handles the outcome of the lookup `conn`, unless that has ended. Returns whether it brought addresses. */
+bool rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result);
+/* Handles the failure of the attempt `conn`, unless that has ended. */
 void rounds_on_failed(struct agent *a, uint64_t conn, enum obstacle obstacle, const char *text);
+/*
+ * Notes that the attempt `conn` has succeeded, and moves it to *attempt. Returns false if it had ended.
+ * Otherwise the caller must pass it to rounds_turn_down() or rounds_accept_winner().
+ */
+bool rounds_on_connected(struct agent *a, uint64_t conn, struct attempt *attempt);
+/* Closes an attempt that has succeeded but is not wanted, and goes on with the round. */
+void rounds_turn_down(struct agent *a, const struct attempt *attempt, const char *why);
+/*
+ * Suspends the round for the attempt's handshake, and returns true. If the attempt's address may be outdated,
+ * it closes the attempt instead, starts a new round, and returns false.
+ */
+bool rounds_accept_winner(struct agent *a, const struct attempt *attempt);
 /* Does everything that is due by rounds_deadline_ms(). */
 void rounds_advance(struct agent *a);
+/* Returns when the round has to go on, or AGENT_NEVER. */
 uint64_t rounds_deadline_ms(const struct agent *a);
 
 /* ---- link.c: the connection to an arbiter ---- */
 /* Starts to connect, from the first host on. Does nothing while the core hangs. */
 void link_begin(struct agent *a);
-/* Returns why an attempt that has just succeeded must not become the connection, or NULL if it may. */
-const char *link_why_not_adopt(const struct agent *a, const struct attempt *attempt);
-/* Makes the attempt the connection, in place of any silent session, and begins the handshake. */
-void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certificate);
-/* Enters a step of the handshake, from AGENT_PREINIT to AGENT_INIT, and starts its timeout. */
-void link_begin_step(struct agent *a, enum agent_link step);
-bool link_is_in_handshake(const struct agent *a);
-void link_on_secured(struct agent *a);
-/* Notes that the handshake is complete, which ends all other attempts. */
-void link_on_ready(struct agent *a);
-/* Notes how long the arbiter has taken to answer INIT or an echo. */
-void link_on_round_trip(struct agent *a, uint64_t round_trip_ms);
-void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *text);
-/* Notes that the arbiter has answered an echo, which ends any attempts beside the session. */
-void link_on_answer(struct agent *a);
-void link_on_time(struct agent *a);
-uint64_t link_deadline_ms(const struct agent *a);
-/* Closes the connection; the next attempt follows. */
-void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
 /* Closes the connection, and all attempts. The agent stays away until link_begin() or link_return(). */
 void link_leave(struct agent *a, bool clean_shutdown);
-/* Reconnects to the same host after link_leave. */
+/* Reconnects to the same host after link_leave(). */
 void link_return(struct agent *a);
 /* Reconnects after a change of the configuration, such as the list of hosts or a value that INIT carries. */
 void link_restart(struct agent *a, const char *why);
+/* Forgets everything that refers to the previous list of hosts. link_restart() has to follow. */
+void link_on_new_hosts(struct agent *a);
+/* Handles the outcome of the lookup `conn`, and drops a handshake at an address that is gone. */
+void link_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result);
+/* Adopts or closes the attempt `conn`, which has succeeded. An adopted attempt sends PREINIT. */
+void link_on_connected(struct agent *a, uint64_t conn, bool has_certificate);
+/* Sends STARTTLS, and begins the TLS handshake. */
+void link_begin_tls(struct agent *a);
+/* Begins the last step of the handshake, and starts its timeout. The caller sends INIT. */
+void link_begin_init(struct agent *a, bool is_secured);
+/* Begins a session, because the arbiter has accepted INIT. That ends all other attempts. */
+void link_on_ready(struct agent *a, const struct wire_message *init_reply);
+/* Handles the answer to an echo, which renews the lease and ends any attempts beside the session. */
+void link_on_echo_reply(struct agent *a, uint32_t seq);
+/* Handles the loss of the connection; the next attempt follows. */
+void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *text);
+/* Closes the connection for this reason; the next attempt follows. */
+void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Drops a session whose arbiter has not answered for a whole lease. */
+void link_drop_expired(struct agent *a);
+/* Does everything that is due by link_deadline_ms(). */
+void link_on_time(struct agent *a);
+/* Returns when the next timeout, echo or attempt is due, or AGENT_NEVER. */
+uint64_t link_deadline_ms(const struct agent *a);
 
-/* ---- conversation.c: messages ---- */
-void conversation_preinit(struct agent *a);
-/* Sends INIT, at once or as soon as another arbiter's vote is withdrawn. */
-void conversation_init(struct agent *a);
-void conversation_send_init(struct agent *a);
+/* ---- conversation.c: the arbiter's messages ---- */
+/* Handles a message on the present connection. */
 void conversation_on_message(struct agent *a, const struct wire_message *message);
+/* Drops the connection, because a message could not be read. */
 void conversation_on_unreadable(struct agent *a);
-/* Sends an echo, and schedules the next one. */
-void conversation_echo(struct agent *a);
-/* Each of these sends one node list, if the link is READY and the initial lists have been sent. */
-void conversation_config_list(struct agent *a);
-void conversation_membership_list(struct agent *a);
-void conversation_quorum_list(struct agent *a);
-/* Sends a line of fields. Returns false if there is no arbiter of ours to send it to. */
-bool conversation_fields(struct agent *a, const char *line);
-void conversation_heuristics(struct agent *a);
-void conversation_keep_active(struct agent *a);
-/* Tells an arbiter of ours what has changed in this device's state. Called at the end of every step. */
-void conversation_state(struct agent *a);
-/* Sends this node's weight to an arbiter of ours, if it has changed. */
-void conversation_weight(struct agent *a);
-/* Sends everything that an arbiter has to know. Called once the heuristics have answered. */
-void conversation_first_lists(struct agent *a);
+/* Goes on to INIT, because the TLS handshake is complete. */
+void conversation_on_secured(struct agent *a);
 
 /* ---- vote.c: what is cast ---- */
 /* Decides what is to be cast now, and tells the voter if that has changed. Called in every step. */
@@ -161,10 +174,10 @@ void vote_introduce(struct agent *a);
 bool vote_is_foreign(const struct agent *a, uint64_t group);
 
 /* ---- weight.c: what this node's services weigh ---- */
+/* Takes a result of the services probe. */
 void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted);
-/* Chooses the weight to report with a new ring. Call it before a->core.in_sync is set for that ring. */
+/* Chooses the weight to report with a new ring. Call it before in_sync is set for that ring. */
 void weight_on_ring(struct agent *a);
-bool weight_equal(struct wire_weight one, struct wire_weight other);
 
 /* ---- store.c: what is kept on disk ---- */
 /* Takes what the state file held when the device started. */
@@ -349,5 +362,71 @@ void shutdown_on_time(struct agent *a);
 void shutdown_on_core_lost(struct agent *a);
 /* Returns when the shutdown will have taken too long, or AGENT_NEVER. */
 uint64_t shutdown_deadline_ms(const struct agent *a);
+
+/* ---- request.c: the requests to the arbiter ---- */
+/* Each of these sends one message of the handshake. */
+void request_preinit(struct agent *a);
+void request_starttls(struct agent *a);
+void request_init(struct agent *a);
+/* Sends the numbers of the extended leases that have ended, on a connection that will have no session. */
+void request_ended_leases(struct agent *a);
+/* Forgets what the previous session's arbiter was sent. */
+void request_on_session_begin(struct agent *a);
+/* Sends everything that an arbiter has to know, once in each session. Called when the heuristics allow. */
+void request_first_lists(struct agent *a);
+/* Returns whether there is a session, and its first lists have been sent. */
+bool request_has_reported(const struct agent *a);
+/* Each of these reports one change, if request_has_reported(). Otherwise the first lists will carry it. */
+void request_config_list(struct agent *a);
+void request_membership_list(struct agent *a);
+void request_quorum_list(struct agent *a);
+void request_keep_active(struct agent *a);
+void request_heuristics(struct agent *a);
+/* Tells an arbiter of ours what has changed in this device's state. Called at the end of every step. */
+void request_state(struct agent *a);
+/* Sends this node's weight to an arbiter of ours, if it has changed. Called at the end of every step. */
+void request_weight(struct agent *a);
+/* Sends a line of fields. Returns false if there is no arbiter of ours to send it to. */
+bool request_fields(struct agent *a, const char *line);
+
+/* ---- heuristics.c: when the heuristics run ---- */
+/* Reports a new ring to the arbiter, after a run if the heuristics are active. */
+void agent_heuristics_on_ring(struct agent *a);
+/* Sends the first lists of a new session, after a run if they need a result. */
+void agent_heuristics_on_session_begin(struct agent *a);
+/* Handles AGENT_EV_HEURISTICS, and sends what has waited for the result. An outdated result is ignored. */
+void agent_heuristics_on_result(struct agent *a, const struct agent_event *event);
+/* Discards the result, because a reload has switched the heuristics off. Returns whether there was one. */
+bool agent_heuristics_on_switched_off(struct agent *a);
+/* Stops waiting for a run, since its ring is gone. */
+void agent_heuristics_on_core_lost(struct agent *a);
+
+/* ---- session.c: the lease of a session ---- */
+/*
+ * A new TCP connection needs four round trips to renew the vote: PREINIT, TLS, INIT and the node lists. The
+ * fifth is a margin for a lost packet.
+ */
+#define RENEWAL_ROUND_TRIPS 5
+
+/* Begins a session with the terms in INIT_REPLY, and sends its first echo. */
+void agent_session_begin(struct agent *a, const struct wire_message *init_reply);
+/* Counts sessions from the start again, so that the next ring waits as it does when the device starts. */
+void agent_session_on_core_lost(struct agent *a);
+/* Sends an echo, and schedules the next one. */
+void agent_session_send_echo(struct agent *a);
+/* Renews the lease if this echo was still unanswered. Returns false if no such echo was ever sent. */
+bool agent_session_on_echo_reply(struct agent *a, uint32_t seq);
+/* Returns whether there is a session whose arbiter has not answered for a whole lease. */
+bool agent_session_has_expired(const struct agent *a);
+/* Returns whether the line is slow. A new session's line counts as slow until an answer shows otherwise. */
+bool agent_session_is_slow(const struct agent *a);
+
+/* ---- endpoint.c: addresses ---- */
+/* Returns whether these are the same address of the same host. */
+bool endpoint_equal(const struct endpoint *one, const struct endpoint *other);
+/* Returns the index of an address, or host->count if the host does not have that address. */
+uint32_t endpoint_index(const struct known_host *host, const struct agent_address *address);
+/* Returns whether the last successful lookup of the endpoint's host had its address. */
+bool endpoint_is_known(const struct agent *a, const struct endpoint *endpoint);
 
 #endif

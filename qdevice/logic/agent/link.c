@@ -11,19 +11,6 @@
 #include "qdevice/logic/agent/agent_machine.h"
 
 /*
- * A new TCP connection needs four round trips to renew the vote: PREINIT, TLS, INIT and the node lists. The
- * fifth is a margin for a lost packet.
- */
-#define RENEWAL_ROUND_TRIPS 5
-/* The line counts as slow after this many slow answers in a row. One lost packet causes fewer. */
-#define SLOW_ANSWERS 4
-
-bool link_is_in_handshake(const struct agent *a)
-{
-    return a->link.state != AGENT_IDLE && a->link.state != AGENT_READY;
-}
-
-/*
  * Returns whether the session works. It does once it has lasted for one echo interval without being rejected.
  */
 static bool works(const struct agent *a)
@@ -59,8 +46,6 @@ static void forget_connection(struct agent *a)
     if (a->link.state == AGENT_READY) {
         confirm_off_on_session_end(a);
         verdict_on_session_end(a);
-        a->request.lists_sent = false;
-        a->session.connected_ms = 0;
     }
     a->link.state = AGENT_IDLE;
 }
@@ -159,9 +144,15 @@ void link_begin(struct agent *a)
 {
     if (a->core.hung)
         return;
-    a->rounds.host = 0;
-    problem_clear(a);
+    rounds_rewind(a);
     link_return(a);
+}
+
+void link_on_new_hosts(struct agent *a)
+{
+    a->link.peer.host = 0; /* the index referred to the old list */
+    verdict_on_new_hosts(a);
+    rounds_on_new_hosts(a);
 }
 
 void link_restart(struct agent *a, const char *why)
@@ -175,7 +166,15 @@ void link_restart(struct agent *a, const char *why)
 
 /* ---- the handshake ---- */
 
-const char *link_why_not_adopt(const struct agent *a, const struct attempt *attempt)
+/* Enters a step of the handshake, from AGENT_PREINIT to AGENT_INIT, and starts its timeout. */
+static void begin_step(struct agent *a, enum agent_link step)
+{
+    a->link.state = step;
+    a->link.step_until_ms = a->now_ms + a->config.timing.connect_timeout_ms;
+}
+
+/* Returns why an attempt that has just succeeded must not become the connection, or NULL if it may. */
+static const char *why_not_adopt(const struct agent *a, const struct attempt *attempt)
 {
     uint64_t connect_ms = a->now_ms - attempt->began_ms;
 
@@ -195,7 +194,8 @@ const char *link_why_not_adopt(const struct agent *a, const struct attempt *atte
     return NULL;
 }
 
-void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certificate)
+/* Makes the attempt the connection, in place of any silent session, and begins the handshake. */
+static void adopt(struct agent *a, const struct attempt *attempt, bool has_certificate)
 {
     if (a->link.state == AGENT_READY) {
         char text[AGENT_TEXT_SIZE];
@@ -212,22 +212,44 @@ void link_adopt(struct agent *a, const struct attempt *attempt, bool has_certifi
     /* Each step of the handshake has its own timeout, but votequorum does not wait for their sum. */
     verdict_limit_first_wait(a, attempt->began_ms + a->config.timing.connect_timeout_ms);
     agent_act_adopt(a);
-    link_begin_step(a, AGENT_PREINIT);
-    conversation_preinit(a);
+    begin_step(a, AGENT_PREINIT);
+    request_preinit(a);
 }
 
-void link_begin_step(struct agent *a, enum agent_link step)
+void link_on_connected(struct agent *a, uint64_t conn, bool has_certificate)
 {
-    a->link.state = step;
-    a->link.step_until_ms = a->now_ms + a->config.timing.connect_timeout_ms;
-}
+    struct attempt attempt;
+    const char *objection;
 
-void link_on_secured(struct agent *a)
-{
-    if (a->link.state != AGENT_SECURING)
+    if (!rounds_on_connected(a, conn, &attempt))
         return;
-    a->link.secured = true;
-    conversation_init(a);
+    objection = why_not_adopt(a, &attempt);
+    if (objection != NULL)
+        rounds_turn_down(a, &attempt, objection);
+    else if (rounds_accept_winner(a, &attempt))
+        adopt(a, &attempt, has_certificate);
+}
+
+/* An old arbiter may still run at an address that the lookup has removed, so its handshake must not go on. */
+void link_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result)
+{
+    bool has_succeeded = rounds_on_resolved(a, conn, result);
+
+    if (has_succeeded && link_is_in_handshake(a) && !endpoint_is_known(a, &a->link.peer))
+        link_drop(a, OBSTACLE_NETWORK, "its name no longer resolves to %s", a->link.peer.address.text);
+}
+
+void link_begin_tls(struct agent *a)
+{
+    begin_step(a, AGENT_SECURING);
+    request_starttls(a);
+    agent_act_start_tls(a);
+}
+
+void link_begin_init(struct agent *a, bool is_secured)
+{
+    a->link.secured = is_secured;
+    begin_step(a, AGENT_INIT);
 }
 
 /* Gives up a handshake. If PREINIT was answered, there is an arbiter, so the port is not to blame. */
@@ -244,31 +266,27 @@ static void on_handshake_timeout(struct agent *a)
 
 /* ---- the session ---- */
 
-void link_on_ready(struct agent *a)
+void link_on_ready(struct agent *a, const struct wire_message *init_reply)
 {
     a->link.state = AGENT_READY;
-    a->session.slow_answers = SLOW_ANSWERS; /* until an answer shows otherwise */
     rounds_on_ready(a);
     problem_clear(a);
+    agent_session_begin(a, init_reply);
 }
 
-/* An answer is slow if a new connection, at that pace, could not renew the vote in half of the lease. */
-void link_on_round_trip(struct agent *a, uint64_t round_trip_ms)
+void link_on_echo_reply(struct agent *a, uint32_t seq)
 {
-    if (RENEWAL_ROUND_TRIPS * round_trip_ms <= a->session.lease_ms / 2)
-        a->session.slow_answers = 0;
-    else if (a->session.slow_answers < SLOW_ANSWERS)
-        a->session.slow_answers++;
-}
-
-void link_on_answer(struct agent *a)
-{
+    if (!agent_session_on_echo_reply(a, seq))
+        return;
     if (rounds_are_running(a))
         rounds_stop(a);
-    if (!a->problem.is_failing || !works(a))
-        return;
-    a->problem.is_failing = false;
-    agent_act_resolved(a, CONDITION_ARBITER_CONNECTION);
+    if (works(a))
+        problem_on_working_session(a);
+}
+
+void link_drop_expired(struct agent *a)
+{
+    link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->session.lease_ms);
 }
 
 /*
@@ -280,7 +298,7 @@ void link_on_answer(struct agent *a)
  */
 static bool other_host_can_take_over(const struct agent *a)
 {
-    return a->session.group != 0 && a->config.host_count > 1 && a->session.slow_answers < SLOW_ANSWERS;
+    return a->session.group != 0 && a->config.host_count > 1 && !agent_session_is_slow(a);
 }
 
 /*
@@ -309,8 +327,7 @@ static void take_detour(struct agent *a)
     }
     note_problem(a, OBSTACLE_NETWORK, "no answer for half of the lease");
     hang_up(a, false);
-    a->rounds.host = (a->rounds.host + 1) % a->config.host_count;
-    rounds_start(a);
+    rounds_start_at_next_host(a);
 }
 
 /* ---- time ---- */
@@ -319,12 +336,12 @@ void link_on_time(struct agent *a)
 {
     if (link_is_in_handshake(a) && a->now_ms >= a->link.step_until_ms)
         on_handshake_timeout(a);
-    else if (a->link.state == AGENT_READY && a->now_ms >= a->session.heard_until_ms)
-        link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->session.lease_ms);
+    else if (agent_session_has_expired(a))
+        link_drop_expired(a);
     else if (a->now_ms >= detour_ms(a))
         take_detour(a);
     if (a->link.state == AGENT_READY && a->now_ms >= a->session.echo_due_ms)
-        conversation_echo(a);
+        agent_session_send_echo(a);
     rounds_advance(a);
 }
 

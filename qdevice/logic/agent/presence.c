@@ -11,16 +11,22 @@
  */
 #define DUPLICATE_MS 20000
 
-void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes,
-                         uint32_t quorum_digest)
+void presence_describe_host(struct agent *a, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes,
+                            uint32_t quorum_digest)
 {
     char line[FIELDS_SIZE] = "";
 
     fields_add(line, "local=%d read_only=%d expected_votes=%u token_ms=%u quorum_digest=%u", hosts_arbiter,
-               is_read_only, expected_votes, agent->config.timing.token_ms, quorum_digest);
-    if (strcmp(line, agent->presence.about_host) != 0)
-        agent->presence.about_host_sent = false;
-    memcpy(agent->presence.about_host, line, sizeof(line));
+               is_read_only, expected_votes, a->config.timing.token_ms, quorum_digest);
+    if (strcmp(line, a->presence.about_host) != 0)
+        a->presence.about_host_sent = false;
+    memcpy(a->presence.about_host, line, sizeof(line));
+}
+
+void presence_on_session_begin(struct agent *a)
+{
+    a->presence.seen[0] = '\0';
+    a->presence.about_host_sent = false;
 }
 
 void presence_on_fields(struct agent *a, struct wire_bytes fields)
@@ -46,7 +52,7 @@ void presence_on_fields(struct agent *a, struct wire_bytes fields)
 void presence_update(struct agent *a)
 {
     if (a->presence.about_host[0] != '\0' && !a->presence.about_host_sent &&
-        conversation_fields(a, a->presence.about_host))
+        request_fields(a, a->presence.about_host))
         a->presence.about_host_sent = true;
     if (a->presence.duplicate_until_ms != 0 && a->now_ms >= a->presence.duplicate_until_ms) {
         a->presence.duplicate_until_ms = 0;

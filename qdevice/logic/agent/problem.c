@@ -45,7 +45,7 @@ static bool store(struct agent *a, const struct endpoint *at, enum problem_rank 
     if (rank < p->rank && !endpoint_equal(at, &p->at))
         return false;
     p->at = *at;
-    p->rank = rounds_know(a, at) || obstacle == OBSTACLE_NAME ? rank : PROBLEM_NONE;
+    p->rank = endpoint_is_known(a, at) || obstacle == OBSTACLE_NAME ? rank : PROBLEM_NONE;
     p->obstacle = obstacle;
     p->is_refusal = false;
     snprintf(p->detail, sizeof(p->detail), "%s", text);
@@ -89,11 +89,19 @@ void problem_on_failed_lookup(struct agent *a, size_t host, const char *error)
 void problem_on_addresses(struct agent *a, size_t host)
 {
     a->problem.lookups[host][0] = '\0';
-    if (a->problem.at.host == host && !rounds_know(a, &a->problem.at))
+    if (a->problem.at.host == host && !endpoint_is_known(a, &a->problem.at))
         a->problem.rank = PROBLEM_NONE;
 }
 
 void problem_clear(struct agent *a)
 {
     a->problem = (struct problem_part){.is_failing = a->problem.is_failing};
+}
+
+void problem_on_working_session(struct agent *a)
+{
+    if (!a->problem.is_failing)
+        return;
+    a->problem.is_failing = false;
+    agent_act_resolved(a, CONDITION_ARBITER_CONNECTION);
 }

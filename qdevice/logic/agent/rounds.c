@@ -38,35 +38,13 @@
 
 /* ---- addresses ---- */
 
-bool endpoint_equal(const struct endpoint *one, const struct endpoint *other)
-{
-    return one->host == other->host && strcmp(one->address.text, other->address.text) == 0;
-}
-
-/* Returns the index of an address, or host->count if the host does not have that address. */
-static uint32_t index_of(const struct known_host *host, const struct agent_address *address)
-{
-    uint32_t i = 0;
-
-    while (i < host->count && strcmp(host->addresses[i].address.text, address->text) != 0)
-        i++;
-    return i;
-}
-
 /* Returns the entry of an endpoint, or NULL if the latest lookup of its host did not have its address. */
 static struct known_address *find_address(struct agent *a, const struct endpoint *endpoint)
 {
     struct known_host *host = &a->rounds.hosts[endpoint->host];
-    uint32_t i = index_of(host, &endpoint->address);
+    uint32_t i = endpoint_index(host, &endpoint->address);
 
     return i < host->count ? &host->addresses[i] : NULL;
-}
-
-bool rounds_know(const struct agent *a, const struct endpoint *endpoint)
-{
-    const struct known_host *host = &a->rounds.hosts[endpoint->host];
-
-    return index_of(host, &endpoint->address) < host->count;
 }
 
 /* Returns the index of the next address that this round has to try, or AGENT_ADDRESSES_MAX. */
@@ -352,6 +330,11 @@ static uint64_t jittered(const struct agent *a, uint32_t pause_ms)
     return pause_ms / 2 + a->random % (pause_ms / 2 + 1) + 1;
 }
 
+static void turn_to_next_host(struct agent *a)
+{
+    a->rounds.host = (a->rounds.host + 1) % a->config.host_count;
+}
+
 /* Ends a round that has brought no session. The hosts of a group are first tried without pauses. */
 static void end_round(struct agent *a)
 {
@@ -367,7 +350,7 @@ static void end_round(struct agent *a)
      */
     if (a->config.host_count > 1 && verdict_rides(a))
         close_attempts(a, "it is now another host's turn");
-    a->rounds.host = (a->rounds.host + 1) % a->config.host_count;
+    turn_to_next_host(a);
     if (a->session.group != 0 && r->failed < a->config.host_count) {
         begin_round(a);
     } else if (needs_long_pause(a)) {
@@ -417,6 +400,12 @@ static void reset_backoff(struct agent *a)
     a->rounds.pause_ms = a->config.timing.pause_ms_min;
 }
 
+void rounds_rewind(struct agent *a)
+{
+    a->rounds.host = 0;
+    problem_clear(a);
+}
+
 void rounds_start(struct agent *a)
 {
     reset_backoff(a);
@@ -430,10 +419,16 @@ void rounds_start_after_pause(struct agent *a)
     enter_phase(a, AGENT_IDLE, a->now_ms + jittered(a, a->rounds.pause_ms));
 }
 
+void rounds_start_at_next_host(struct agent *a)
+{
+    turn_to_next_host(a);
+    rounds_start(a);
+}
+
 void rounds_start_at_next_address(struct agent *a)
 {
     reset_backoff(a);
-    begin_attempts(a, index_of(&a->rounds.hosts[a->rounds.host], &a->link.peer.address) + 1);
+    begin_attempts(a, endpoint_index(&a->rounds.hosts[a->rounds.host], &a->link.peer.address) + 1);
     rounds_advance(a);
 }
 
@@ -476,10 +471,11 @@ void rounds_on_ready(struct agent *a)
         host->addresses[i].answer_ms = MIN(host->addresses[i].answer_ms, a->config.timing.attempt_ms / 2);
 }
 
-void rounds_forget_addresses(struct agent *a)
+void rounds_on_new_hosts(struct agent *a)
 {
     close_all(a);
     memset(a->rounds.hosts, 0, sizeof(a->rounds.hosts));
+    rounds_rewind(a);
 }
 
 bool rounds_are_running(const struct agent *a)
@@ -509,9 +505,9 @@ static bool take_addresses(struct known_host *host, const struct agent_lookup *r
     host->count = 0;
     for (uint32_t i = 0; i < result->count; i++) {
         const struct agent_address *address = &result->addresses[i];
-        uint32_t former_index = index_of(&former, address);
+        uint32_t former_index = endpoint_index(&former, address);
 
-        if (index_of(host, address) < host->count)
+        if (endpoint_index(host, address) < host->count)
             continue;
         if (former_index < former.count) {
             host->addresses[host->count++] = former.addresses[former_index];
@@ -530,16 +526,12 @@ static void on_addresses(struct agent *a, size_t host, const struct agent_lookup
     bool has_new = take_addresses(&r->hosts[host], result);
 
     for (size_t i = r->attempt_count; i-- > 0;) {
-        if (!rounds_know(a, &r->attempts[i].to))
+        if (!endpoint_is_known(a, &r->attempts[i].to))
             close_attempt(a, i, "the name no longer resolves to this address");
     }
     problem_on_addresses(a, host);
-    if (host != a->rounds.host)
-        return;
-    if (!link_is_in_handshake(a) && (r->phase == AGENT_RESOLVING || has_new))
+    if (host == a->rounds.host && !link_is_in_handshake(a) && (r->phase == AGENT_RESOLVING || has_new))
         begin_attempts(a, 0);
-    if (link_is_in_handshake(a) && !rounds_know(a, &a->link.peer))
-        link_drop(a, OBSTACLE_NETWORK, "its name no longer resolves to %s", a->link.peer.address.text);
 }
 
 static void log_answer(struct agent *a, const struct lookup *lookup, const struct agent_lookup *result)
@@ -554,13 +546,13 @@ static void log_answer(struct agent *a, const struct lookup *lookup, const struc
                        result->addresses[i].text, took_ms);
 }
 
-void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result)
+bool rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_lookup *result)
 {
     struct lookup lookup;
     size_t host;
 
     if (!take_lookup(a, conn, &host, &lookup))
-        return;
+        return false;
     log_answer(a, &lookup, result);
     if (result->count > 0) {
         close_older_lookups(a, &a->rounds.hosts[host], conn);
@@ -571,6 +563,7 @@ void rounds_on_resolved(struct agent *a, uint64_t conn, const struct agent_looku
             do_without_lookup(a);
     }
     rounds_advance(a);
+    return result->count > 0;
 }
 
 /*
@@ -588,48 +581,53 @@ static bool must_ask_again(const struct agent *a)
 }
 
 /* Closes an attempt that has just succeeded. */
-static void turn_down(struct agent *a, const struct attempt *attempt, const char *why)
+static void close_winner(struct agent *a, const struct attempt *attempt, const char *why)
 {
     agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: closed: %s", attempt->conn,
                    attempt->to.address.text, why);
     agent_act_close(a, attempt->conn, false);
 }
 
-void rounds_on_connected(struct agent *a, uint64_t conn, bool has_certificate)
+bool rounds_on_connected(struct agent *a, uint64_t conn, struct attempt *attempt)
 {
-    struct rounds_part *r = &a->rounds;
     struct known_address *known;
-    struct attempt attempt;
-    const char *objection;
 
-    if (!take_attempt(a, conn, &attempt))
-        return;
+    if (!take_attempt(a, conn, attempt))
+        return false;
     agent_act_note(a, LOG_DEBUG, "attempt %" PRIu64 " at %s: accepted after %" PRIu64 " ms", conn,
-                   attempt.to.address.text, a->now_ms - attempt.began_ms);
-    close_attempts_at(a, &attempt.to, 0);
-    known = find_address(a, &attempt.to);
-    known->answer_ms = a->now_ms - attempt.began_ms;
+                   attempt->to.address.text, a->now_ms - attempt->began_ms);
+    close_attempts_at(a, &attempt->to, 0);
+    known = find_address(a, &attempt->to);
+    known->answer_ms = a->now_ms - attempt->began_ms;
     /* An address that comes second gets another attempt if the winner's handshake fails. */
     known->is_due = link_is_in_handshake(a);
-    objection = link_why_not_adopt(a, &attempt);
-    if (objection != NULL) {
-        turn_down(a, &attempt, objection);
-        rounds_advance(a);
-        return;
-    }
+    return true;
+}
+
+void rounds_turn_down(struct agent *a, const struct attempt *attempt, const char *why)
+{
+    close_winner(a, attempt, why);
+    rounds_advance(a);
+}
+
+bool rounds_accept_winner(struct agent *a, const struct attempt *attempt)
+{
+    struct rounds_part *r = &a->rounds;
+
     if (must_ask_again(a)) {
+        const char *why = "the address may be outdated, so the name is looked up once more";
+
         r->has_asked_again = true;
-        objection = "the address may be outdated, so the name is looked up once more";
-        turn_down(a, &attempt, objection);
-        close_attempts(a, objection);
+        close_winner(a, attempt, why);
+        close_attempts(a, why);
         begin_round(a);
-        return;
+        return false;
     }
     /* The first NO is due when an earlier attempt is overdue, and the handshake must not delay that. */
-    if (r->attempt_count > 0 && r->attempts[0].conn < conn)
+    if (r->attempt_count > 0 && r->attempts[0].conn < attempt->conn)
         verdict_limit_first_wait(a, r->attempts[0].overdue_ms);
     enter_phase(a, AGENT_CONNECTING, a->now_ms);
-    link_adopt(a, &attempt, has_certificate);
+    return true;
 }
 
 void rounds_on_failed(struct agent *a, uint64_t conn, enum obstacle obstacle, const char *text)

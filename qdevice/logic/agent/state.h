@@ -368,4 +368,10 @@ struct agent {
     struct wire_message message;
 };
 
+/* Returns whether there is a connection that has no session yet. */
+static inline bool link_is_in_handshake(const struct agent *a)
+{
+    return a->link.state != AGENT_IDLE && a->link.state != AGENT_READY;
+}
+
 #endif

@@ -14,7 +14,7 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->secured = a->link.secured;
     status->arbiter_is_ours = a->session.ours;
     status->arbiter_knows_kap = a->conversation.knows_kap;
-    status->connected_ms = a->session.connected_ms;
+    status->connected_ms = a->link.state == AGENT_READY ? a->session.connected_ms : 0;
     status->answered_ms = a->session.answered_ms;
     status->lease_until_ms = verdict_ack_until_ms(a);
     status->next_attempt_ms = status->link == AGENT_IDLE ? a->rounds.next_ms : 0;

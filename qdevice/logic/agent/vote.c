@@ -82,9 +82,8 @@ static void forget_ended_verdict(struct agent *a)
      * Drop a silent connection now, even if its timer has not fired yet. If it stayed open, the arbiter would
      * consider its ACK valid, and would never send another.
      */
-    if (a->link.state == AGENT_READY && a->verdict.session == a->session.number &&
-        a->now_ms >= a->session.heard_until_ms)
-        link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->session.lease_ms);
+    if (agent_session_has_expired(a) && a->verdict.session == a->session.number)
+        link_drop_expired(a);
     undecided = a->now_ms >= a->verdict.undecided_until_ms;
     verdict_forget(a);
     if (a->shutdown.has_begun || a->confirm_off.is_forced)
@@ -220,7 +219,7 @@ void vote_on_cast_done(struct agent *a, uint64_t sequence)
         confirm(a);
     if (a->link.state == AGENT_INIT && a->vote.init_pending && !a->shutdown.has_begun) {
         a->vote.init_pending = false;
-        conversation_send_init(a);
+        request_init(a);
     }
 }
 
@@ -245,7 +244,7 @@ void vote_introduce(struct agent *a)
         a->vote.init_pending = !cast_is_carried_out(a);
     }
     if (!a->vote.init_pending)
-        conversation_send_init(a);
+        request_init(a);
 }
 
 bool vote_is_foreign(const struct agent *a, uint64_t group)

@@ -8,11 +8,6 @@
  */
 #include "qdevice/logic/agent/agent_machine.h"
 
-bool weight_equal(struct wire_weight one, struct wire_weight other)
-{
-    return one.is_known == other.is_known && one.value == other.value;
-}
-
 /*
  * Uses the first measurement for the present ring. A device that starts during a partition has no earlier
  * weight. If its ring stayed without a weight, the tie-breaker could take the vote from the side that runs
@@ -24,7 +19,7 @@ static void take_first(struct agent *a, struct wire_weight weight)
     a->weight.of_ring = weight;
     if (weight.is_known && a->session.ours && !a->heuristics.is_running &&
         a->core.members.count < a->config.node_count)
-        conversation_membership_list(a);
+        request_membership_list(a);
 }
 
 void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted)
