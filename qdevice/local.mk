@@ -4,32 +4,32 @@
 noinst_LIBRARIES += libqdevice_logic.a
 
 libqdevice_logic_a_SOURCES = \
-	qdevice/logic/agent/act.c \
 	qdevice/logic/agent/agent.c \
-	qdevice/logic/agent/cast.c \
-	qdevice/logic/agent/cause.c \
-	qdevice/logic/agent/claim.c \
-	qdevice/logic/agent/confirm_off.c \
-	qdevice/logic/agent/conversation.c \
-	qdevice/logic/agent/election.c \
-	qdevice/logic/agent/endpoint.c \
-	qdevice/logic/agent/explain.c \
-	qdevice/logic/agent/extended.c \
-	qdevice/logic/agent/heuristics.c \
-	qdevice/logic/agent/link.c \
-	qdevice/logic/agent/nodes.c \
-	qdevice/logic/agent/presence.c \
-	qdevice/logic/agent/problem.c \
-	qdevice/logic/agent/request.c \
-	qdevice/logic/agent/rounds.c \
-	qdevice/logic/agent/session.c \
-	qdevice/logic/agent/shutdown.c \
-	qdevice/logic/agent/status.c \
-	qdevice/logic/agent/store.c \
-	qdevice/logic/agent/verdict.c \
-	qdevice/logic/agent/vote.c \
-	qdevice/logic/agent/weight.c \
-	qdevice/logic/agent/without_arbiter.c \
+	qdevice/logic/agent/base/act.c \
+	qdevice/logic/agent/base/cast.c \
+	qdevice/logic/agent/base/nodes.c \
+	qdevice/logic/agent/base/store.c \
+	qdevice/logic/agent/connection/endpoint.c \
+	qdevice/logic/agent/connection/link.c \
+	qdevice/logic/agent/connection/problem.c \
+	qdevice/logic/agent/connection/rounds.c \
+	qdevice/logic/agent/connection/session.c \
+	qdevice/logic/agent/decision/conversation.c \
+	qdevice/logic/agent/decision/shutdown.c \
+	qdevice/logic/agent/decision/vote.c \
+	qdevice/logic/agent/reports/claim.c \
+	qdevice/logic/agent/reports/heuristics.c \
+	qdevice/logic/agent/reports/presence.c \
+	qdevice/logic/agent/reports/request.c \
+	qdevice/logic/agent/reports/weight.c \
+	qdevice/logic/agent/rights/confirm_off.c \
+	qdevice/logic/agent/rights/election.c \
+	qdevice/logic/agent/rights/extended.c \
+	qdevice/logic/agent/rights/verdict.c \
+	qdevice/logic/agent/rights/without_arbiter.c \
+	qdevice/logic/agent/status/cause.c \
+	qdevice/logic/agent/status/explain.c \
+	qdevice/logic/agent/status/status.c \
 	qdevice/logic/config/command_line.c \
 	qdevice/logic/config/device_config.c \
 	qdevice/logic/config/keys.c \

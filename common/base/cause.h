@@ -12,7 +12,7 @@
 
 #include "common/base/fields.h"
 
-/* Why a node has or lacks the vote. The device says this (qdevice/logic/agent/cause.c). */
+/* Why a node has or lacks the vote. The device says this (qdevice/logic/agent/status/cause.c). */
 enum cause_vote {
     VOTE_NONE,
     VOTE_GRANTED,            /* the arbiter is connected, and has granted the vote */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The CPG group in which devices hold elections and report the end of leases
- * (qdevice/logic/agent/election.c).
+ * (qdevice/logic/agent/rights/election.c).
  *
  * Calls to libcpg block while the core hangs, and are refused while the ring synchronises, which is when the
  * agent must cast its vote. So a helper process, qdevice-group, makes those calls. It joins the group as soon

@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The agent's top layer. It keeps the configuration and what the core says, passes each event to the file
+ * that handles it, and then lets every file act on the new state (agent_step).
+ */
 #include "qdevice/logic/agent/agent.h"
 
 #include <assert.h>
@@ -7,7 +11,26 @@
 #include <sys/param.h>
 
 #include "common/base/alloc.h"
-#include "qdevice/logic/agent/agent_machine.h"
+#include "qdevice/logic/agent/base/act.h"
+#include "qdevice/logic/agent/base/cast.h"
+#include "qdevice/logic/agent/base/nodes.h"
+#include "qdevice/logic/agent/base/store.h"
+#include "qdevice/logic/agent/connection/link.h"
+#include "qdevice/logic/agent/connection/rounds.h"
+#include "qdevice/logic/agent/connection/session.h"
+#include "qdevice/logic/agent/decision/conversation.h"
+#include "qdevice/logic/agent/decision/shutdown.h"
+#include "qdevice/logic/agent/decision/vote.h"
+#include "qdevice/logic/agent/reports/heuristics.h"
+#include "qdevice/logic/agent/reports/presence.h"
+#include "qdevice/logic/agent/reports/request.h"
+#include "qdevice/logic/agent/reports/weight.h"
+#include "qdevice/logic/agent/rights/confirm_off.h"
+#include "qdevice/logic/agent/rights/election.h"
+#include "qdevice/logic/agent/rights/extended.h"
+#include "qdevice/logic/agent/rights/verdict.h"
+#include "qdevice/logic/agent/rights/without_arbiter.h"
+#include "qdevice/logic/agent/state.h"
 
 struct agent *agent_new(void)
 {

@@ -19,8 +19,8 @@
  *    └────────────┴─────────────┴─────────────┴───────────┴──────────┴────────┘
  *                      any failure: next address, then pause
  *
- * Lookups and TCP attempts overlap, and a late one may succeed in any state (rounds.c). But only one
- * connection at a time is adopted, and goes on to PREINIT (link.c).
+ * Lookups and TCP attempts overlap, and a late one may succeed in any state (connection/rounds.c). But only
+ * one connection at a time is adopted, and goes on to PREINIT (connection/link.c).
  *
  * What is cast (YES always ends with the lease; "ride" = the arbiter is ours and honours the lease):
  *
@@ -36,13 +36,15 @@
  *   link lost, verdict ACK, no ride        | NO
  *   link lost, new ring                    | ride: nothing until the lease ends, then NO; otherwise NO
  *
- * Two rules take precedence over that table (without_arbiter.c): with an extended lease, when elected, or
- * when forced by an administrator, the node casts YES; and after a promise (election.c) it casts NO in every
- * ring.
+ * Two rules take precedence over that table (rights/without_arbiter.c): with an extended lease, when elected,
+ * or when forced by an administrator, the node casts YES; and after a promise (rights/election.c) it casts NO
+ * in every ring. decision/vote.c applies the table and these rules.
  *
  * While the core hangs, the agent stays away from the arbiter: what it could report is out of date, and the
  * healthy nodes would have to wait for this one. It leaves without a clean shutdown, since votequorum cannot
  * take a NO: the vote counts until its lease ends.
+ *
+ * docs/design/architecture.md draws the layers of the agent's files. state.h has their state.
  *
  * (docs/spec/qdevice-daemon.md sections 9 to 13 describe the upstream device, qnet-protocol.md section 11
  * what arbiters expect.)

@@ -166,7 +166,7 @@ static void add_decision(const struct core_facts *core, const struct cause *caus
                   decision->unlisted.id);
 }
 
-/* ---- the device's own reasons (qdevice/logic/agent/cause.c) ---- */
+/* ---- the device's own reasons (qdevice/logic/agent/status/cause.c) ---- */
 
 /* Appends the sentence for a code. `peers` names the nodes that this one waits for. */
 static void add_vote(enum cause_vote vote, const char *peers, char *text, size_t size)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Why this node has or lacks the arbiter's vote, in whole sentences and with the names of nodes. Our device
- * gives the cause as fields (qdevice/logic/agent/cause.c), including those of the arbiter's verdict.
+ * gives the cause as fields (qdevice/logic/agent/status/cause.c), including those of the arbiter's verdict.
  * Does no I/O.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_VOTE_H

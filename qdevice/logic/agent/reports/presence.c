@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The device's side of qnetd/logic/presence.c: it reports on its host, and learns about the other nodes. */
+#include "qdevice/logic/agent/reports/presence.h"
+
+#include <string.h>
+
+#include "common/base/printable.h"
+#include "qdevice/logic/agent/base/act.h"
+#include "qdevice/logic/agent/reports/request.h"
+
+/*
+ * How long the warning about a duplicate node lasts. If the duplicate is still running, the arbiter reports
+ * it again within this time.
+ */
+#define DUPLICATE_MS 20000
+
+void presence_describe_host(struct agent *a, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes,
+                            uint32_t quorum_digest)
+{
+    char line[FIELDS_SIZE] = "";
+
+    fields_add(line, "local=%d read_only=%d expected_votes=%u token_ms=%u quorum_digest=%u", hosts_arbiter,
+               is_read_only, expected_votes, a->config.timing.token_ms, quorum_digest);
+    if (strcmp(line, a->presence.about_host) != 0)
+        a->presence.about_host_sent = false;
+    memcpy(a->presence.about_host, line, sizeof(line));
+}
+
+void presence_on_session_begin(struct agent *a)
+{
+    a->presence.seen[0] = '\0';
+    a->presence.about_host_sent = false;
+}
+
+void presence_on_fields(struct agent *a, struct wire_bytes fields)
+{
+    char line[FIELDS_SIZE] = "";
+    const char *from;
+
+    printable_text(fields.data, fields.size, line, sizeof(line));
+    from = fields_find(line, "from");
+    if (from == NULL) {
+        memcpy(a->presence.seen, line, sizeof(line));
+        a->presence.seen_ms = a->now_ms;
+        return;
+    }
+    a->presence.duplicate_until_ms = a->now_ms + DUPLICATE_MS;
+    agent_act_condition(a, CONDITION_DUPLICATE_NODE, LOG_CRIT,
+                        "A second machine, at %.*s, tells the arbiter that it is node %u of this cluster. "
+                        "Switch off the one that is a copy",
+                        (int)strcspn(from, " "), from, fields_number(line, "duplicate"));
+}
+
+/* The warning's expiry needs no timer: echoes and attempts to connect cause steps often enough. */
+void presence_update(struct agent *a)
+{
+    if (a->presence.about_host[0] != '\0' && !a->presence.about_host_sent &&
+        request_fields(a, a->presence.about_host))
+        a->presence.about_host_sent = true;
+    if (a->presence.duplicate_until_ms != 0 && a->now_ms >= a->presence.duplicate_until_ms) {
+        a->presence.duplicate_until_ms = 0;
+        agent_act_resolved(a, CONDITION_DUPLICATE_NODE);
+    }
+}
