@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The agent's private state. struct agent, at the end of this file, consists of parts that are named after
- * the agent's files.
+ * The agent's private state. struct agent, at the end of this file, consists of parts.
+ *
+ * Any of the agent's files may read any part, but only X.c writes `struct X_part`. Another file that wants a
+ * change tells X.c what has happened. agent.c writes the core's part, and the members outside the parts.
+ * tests/lint/test_writers.py checks all that.
  */
 #ifndef QUORATE_QDEVICE_LOGIC_AGENT_STATE_H
 #define QUORATE_QDEVICE_LOGIC_AGENT_STATE_H
@@ -364,7 +367,7 @@ struct agent {
     struct cast_part cast;
     struct store_part store;
 
-    /* Scratch space for an outgoing message. It holds no state. */
+    /* Scratch space for an outgoing message. It holds no state, so any file may write it. */
     struct wire_message message;
 };
 
