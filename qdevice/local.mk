@@ -9,6 +9,7 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/agent/base/cast.c \
 	qdevice/logic/agent/base/nodes.c \
 	qdevice/logic/agent/base/store.c \
+	qdevice/logic/agent/check.c \
 	qdevice/logic/agent/connection/endpoint.c \
 	qdevice/logic/agent/connection/link.c \
 	qdevice/logic/agent/connection/problem.c \

@@ -545,6 +545,7 @@ void agent_model_step(struct agent_model *model, struct agent_event *event)
     note_event(model, event);
     actions_reset(&model->actions);
     agent_step(model->agent, event, &model->actions);
+    agent_check(model->agent);
     agent_get_status(model->agent, &status);
     if (status.link == AGENT_READY && !model->line.ready) {
         assert(event->type == AGENT_EV_MESSAGE);

@@ -287,6 +287,7 @@ static void step(struct agent *agent, struct agent_event *event)
     event->now_ms = 1000;
     event->conn = conn;
     agent_step(agent, event, &actions);
+    agent_check(agent);
     for (size_t i = 0; i < actions.count; i++) {
         const struct agent_action *action = actions_at(&actions, i);
         const uint8_t *bytes;

@@ -29,8 +29,8 @@ BUILD = Path(os.environ.get("Q_BUILD", SRC / "build")).resolve()
 NOT_RULES = {
     "qnetd": "applicants arbiter departure dispatch emit grant_record init owner registry report"
     " services session verdict",
-    "qdevice": "act agent cause command_line conversation device_config endpoint heuristics keys link node_keys"
-    " presence problem request rounds status supervisor timing weight",
+    "qdevice": "act agent cause check command_line conversation device_config endpoint heuristics keys link"
+    " node_keys presence problem request rounds status supervisor timing weight",
 }
 """All other C files below COMPONENT/logic hold voting rules, so a rule that moves to a new file is still tried."""
 SLOW = {"test_identity", "test_ffsplit", "test_lms"}

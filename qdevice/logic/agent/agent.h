@@ -90,6 +90,9 @@ bool agent_is_forced(const struct agent *agent);
  */
 uint32_t agent_watched_node(const struct agent *agent);
 
+/* Asserts the invariants of the whole state. Tests, simulator and fuzzers call it after each step. */
+void agent_check(const struct agent *agent);
+
 /* Fills in the status. Its pointers are valid until the next step. */
 void agent_get_status(const struct agent *agent, struct agent_status *status);
 

@@ -9,6 +9,7 @@
 
 #include "qdevice/logic/agent/agent.h"
 #include "tests/sim/cluster/attempts.h"
+#include "tests/sim/cluster/campaign.h"
 #include "tests/sim/cluster/check_rights.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
@@ -260,6 +261,9 @@ static void step(struct agent_device *device, struct agent_event *event, uint64_
     event->random = device_random(device->node, UINT32_MAX);
     actions_reset(&device->actions);
     agent_step(device->agent, event, &device->actions);
+    if (campaign_mutation() == NULL) {
+        agent_check(device->agent); /* the simulator's own checks must find a mutation */
+    }
     if (!check_sockets(device, event)) {
         return;
     }

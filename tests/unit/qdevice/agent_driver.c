@@ -126,6 +126,7 @@ static void on_note(struct agent_driver *driver, const struct actions *actions,
     size_t used = strlen(driver->log);
 
     driver->warning_count += action->priority == LOG_WARNING;
+    driver->has_condition[action->condition] = *actions_text(actions, action->data) != '\0';
     snprintf(driver->log + used, sizeof(driver->log) - used, "%s\n",
              (const char *)actions_bytes(actions, action->data));
 }
@@ -248,6 +249,7 @@ static void step(struct agent_driver *driver, struct agent_event *event)
     if (event->type == AGENT_EV_DISCONNECTED && event->conn == driver->connection.conn)
         driver->connection.conn = 0;
     agent_step(driver->agent, event, &actions);
+    agent_check(driver->agent);
     for (size_t i = 0; i < actions.count; i++)
         carry_out(driver, &actions, actions_at(&actions, i));
     actions_fini(&actions);

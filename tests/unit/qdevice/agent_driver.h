@@ -63,12 +63,13 @@ struct agent_driver {
     /* The agent's messages to its process group, which the test has to deliver. */
     struct agent_driver_multicast multicasts[AGENT_DRIVER_MULTICASTS_MAX];
     size_t multicast_count;
-    enum agent_cast cast;               /* the vote of the latest CAST */
-    uint64_t until_ms;                  /* when that vote expires */
-    uint64_t next_ring_until_ms;        /* when that vote expires if a new ring forms */
-    char log[AGENT_DRIVER_OUTPUT_SIZE]; /* the log since the last agent_driver_logged() */
-    uint32_t warning_count;             /* counts all warnings since the start */
-    struct wire_message message;        /* scratch space for a message from the arbiter */
+    enum agent_cast cast;                     /* the vote of the latest CAST */
+    uint64_t until_ms;                        /* when that vote expires */
+    uint64_t next_ring_until_ms;              /* when that vote expires if a new ring forms */
+    char log[AGENT_DRIVER_OUTPUT_SIZE];       /* the log since the last agent_driver_logged() */
+    uint32_t warning_count;                   /* counts all warnings since the start */
+    bool has_condition[CONDITION_CODE_COUNT]; /* which conditions have begun, and not ended */
+    struct wire_message message;              /* scratch space for a message from the arbiter */
     /* The agent's latest actions as text: "RESOLVE a; CONNECT 1; SEND PREINIT; YES until 2500; ...". */
     char output[AGENT_DRIVER_OUTPUT_SIZE];
 };

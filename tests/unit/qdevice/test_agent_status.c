@@ -102,3 +102,44 @@ TEST(status_explains_whether_an_extended_lease_is_available)
     agent_driver_config(&d);
     assert_outlook("No extended lease: quorum.device.net.without_arbiter is 0.");
 }
+
+static void tell_fields(const char *line)
+{
+    d.message.type = WIRE_SET_OPTION_REPLY;
+    d.message.present = 0;
+    wire_set_fields(&d.message, line);
+    agent_driver_message(&d);
+}
+
+TEST(status_shows_what_the_arbiter_sees_until_the_session_ends)
+{
+    agent_driver_pass_answered(&d, 1000);
+    tell_fields("seen=1,2");
+    assert_string_equal(agent_driver_status(&d).presence, "seen=1,2");
+    assert_int_equal(agent_driver_status(&d).presence_ms, d.now_ms);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_string_equal(agent_driver_status(&d).presence, "");
+    agent_driver_reconnect(&d);
+    assert_string_equal(agent_driver_status(&d).presence, "");
+}
+
+TEST(control_characters_in_the_arbiters_fields_do_not_reach_the_status)
+{
+    tell_fields("seen=1\033[2J");
+    assert_non_null(strstr(agent_driver_status(&d).presence, "seen=1"));
+    assert_null(strchr(agent_driver_status(&d).presence, '\033'));
+}
+
+TEST(duplicate_node_is_a_condition_until_the_arbiter_has_not_reported_it_for_20_s)
+{
+    tell_fields("seen=1,2");
+    tell_fields("from=192.0.2.7 duplicate=1");
+    assert_int_equal(agent_driver_logged(&d, "at 192.0.2.7, tells the arbiter that it is node 1 "), 1);
+    assert_string_equal(agent_driver_status(&d).presence, "seen=1,2");
+    agent_driver_pass_answered(&d, 15000);
+    tell_fields("from=192.0.2.7 duplicate=1");
+    agent_driver_pass_answered(&d, 19000);
+    assert_true(d.has_condition[CONDITION_DUPLICATE_NODE]);
+    agent_driver_pass_answered(&d, 3000);
+    assert_false(d.has_condition[CONDITION_DUPLICATE_NODE]);
+}

@@ -364,7 +364,8 @@ TEST(vote_from_a_closed_session_is_not_confirmed_in_the_next)
     agent_driver_fini(&d);
 }
 
-TEST(vote_is_withdrawn_before_switching_to_another_arbiter)
+/* Gets an ACK from host a, and then reaches host b. INIT waits for a NO, which the voter has yet to cast. */
+static void switch_to_another_arbiter(void)
 {
     agent_driver_init(&d, OURS);
     d.config.hosts[1] = "b";
@@ -389,6 +390,11 @@ TEST(vote_is_withdrawn_before_switching_to_another_arbiter)
     agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
     d.hold_casts = true;
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SECURED), "NO");
+}
+
+TEST(vote_is_withdrawn_before_switching_to_another_arbiter)
+{
+    switch_to_another_arbiter();
     assert_string_equal(agent_driver_cast_done(&d), "SEND INIT");
     assert_string_equal(agent_driver_cast_done(&d), "");
     agent_driver_init_reply(&d, WIRE_ERROR_NONE);
@@ -401,6 +407,14 @@ TEST(vote_is_withdrawn_before_switching_to_another_arbiter)
     assert_int_equal(d.cast, AGENT_CAST_NO);
     assert_int_equal(agent_driver_logged(&d, "lease has expired"), 0);
     agent_driver_fini(&d);
+}
+
+TEST(shutdown_while_init_waits_for_the_withdrawal_stops_without_sending_init)
+{
+    switch_to_another_arbiter();
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "NO");
+    assert_false(d.stopped);
+    assert_string_equal(agent_driver_cast_done(&d), "CLEAN_SHUTDOWN; STOP");
 }
 
 /* The node's lease has ended, so another node may have the vote by now. */
