@@ -130,3 +130,31 @@ TEST(changed_stale_node_setting_is_sent_to_the_arbiter)
     agent_driver_config(&d);
     assert_true(d.state.stale_waits);
 }
+
+TEST(shutdown_waits_until_the_last_change_is_being_written)
+{
+    agent_driver_nodelist(&d, "1,2", 16); /* ends the lease */
+    assert_true(d.is_storing);
+    d.message.type = WIRE_SET_OPTION_REPLY;
+    d.message.present = WIRE_HAS_AGREEMENT;
+    d.message.u.set_option.agreement = (struct wire_agreement){.id = 5, .seconds = 300, .common_s = 300};
+    agent_driver_message(&d);
+    agent_driver_event(&d, AGENT_EV_SHUTDOWN);
+    assert_false(d.stopped);
+    agent_driver_stored(&d, true);
+    assert_int_equal(d.storing.agreement.id, 5);
+    assert_true(d.stopped);
+}
+
+TEST(restart_does_not_store_the_end_of_a_lease_twice)
+{
+    struct agent_event restored = {
+        .type = AGENT_EV_RESTORED,
+        .u.restored.stored = {.lease_number = LEASE_NUMBER, .ended = {1, {LEASE_NUMBER}}},
+    };
+
+    agent_driver_fini(&d);
+    agent_driver_init(&d, true);
+    agent_driver_config(&d);
+    assert_string_equal(agent_driver_step(&d, &restored), "");
+}

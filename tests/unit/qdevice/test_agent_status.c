@@ -103,6 +103,31 @@ TEST(status_explains_whether_an_extended_lease_is_available)
     assert_outlook("No extended lease: quorum.device.net.without_arbiter is 0.");
 }
 
+TEST(status_shows_when_the_arbiter_last_answered_an_echo)
+{
+    agent_driver_pass(&d, 100);
+    agent_driver_echo_reply(&d, d.echo_seq);
+    assert_int_equal(agent_driver_status(&d).answered_ms, d.now_ms);
+}
+
+TEST(reason_is_not_shown_in_the_next_session)
+{
+    decide(WIRE_VOTE_WAIT_FOR_REPLY, 12, "node 2 has not reported");
+    assert_why("No: the arbiter has not decided yet (node 2 has not reported)");
+    agent_driver_reconnect(&d);
+    assert_why("No: the arbiter has not decided yet (no reason given)");
+}
+
+TEST(wait_that_the_arbiter_announces_is_counted_down_from_its_message)
+{
+    agent_driver_pass_answered(&d, 5000);
+    decide(WIRE_VOTE_WAIT_FOR_REPLY, 12, "node 2 may still hold the vote");
+    wire_set_fields(&d.message, "wait_ms=9000");
+    agent_driver_message(&d);
+    agent_driver_pass_answered(&d, 2000);
+    assert_int_equal(fields_number(agent_driver_status(&d).cause, "left_s"), 7);
+}
+
 static void tell_fields(const char *line)
 {
     d.message.type = WIRE_SET_OPTION_REPLY;

@@ -409,6 +409,17 @@ TEST(vote_is_withdrawn_before_switching_to_another_arbiter)
     agent_driver_fini(&d);
 }
 
+TEST(init_that_was_waiting_does_not_hold_up_the_next_connection)
+{
+    switch_to_another_arbiter();
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_non_null(strstr(agent_driver_pass(&d, 600), "RESOLVE a"));
+    agent_driver_resolved(&d, 1);
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_SECURED), "SEND INIT");
+}
+
 TEST(shutdown_while_init_waits_for_the_withdrawal_stops_without_sending_init)
 {
     switch_to_another_arbiter();
