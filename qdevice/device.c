@@ -322,7 +322,7 @@ static void on_core_event(void *context, struct agent_event *event)
         event_log_members(event->u.nodelist.members, event->u.nodelist.member_count);
         /*
          * Run the services probe now. A node that shuts down first hands over its promoted resource, and the
-         * arbiter must learn where that resource now runs (qnetd/logic/stale.c).
+         * arbiter must learn where that resource now runs (qnetd/logic/rules/stale.c).
          */
         prober_hurry(&device->prober);
     } else if (event->type == AGENT_EV_CORE_QUORUM) {

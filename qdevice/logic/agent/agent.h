@@ -67,7 +67,7 @@ void agent_step(struct agent *agent, const struct agent_event *event, struct act
 
 /*
  * Sets what to tell our arbiter about this host, from the next step on. In return, the arbiter says what it
- * sees of the cluster (qnetd/logic/presence.c). Neither affects a vote.
+ * sees of the cluster (qnetd/logic/decision/presence.c). Neither affects a vote.
  */
 void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes,
                          uint32_t quorum_digest);

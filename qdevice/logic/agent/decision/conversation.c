@@ -162,7 +162,7 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
     }
     /*
      * Reconnect if INIT claimed that this node is casting the vote, and that is no longer true. Another
-     * arbiter of the group may have served the cluster in the meantime (qnetd/logic/extended.c).
+     * arbiter of the group may have served the cluster in the meantime (qnetd/logic/rules/extended.c).
      */
     if (reply->group != 0 && a->request.told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
         claim_to_vote(a) != WIRE_CLAIM_SOLE_HOLDER) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Works out what a connecting device says about its hold on the vote. The arbiter uses that to keep the vote
- * where it was (qnetd/logic/arrival.c), and to decide whom to serve first.
+ * where it was (qnetd/logic/rules/arrival.c), and to decide whom to serve first.
  */
 #include "qdevice/logic/agent/reports/claim.h"
 

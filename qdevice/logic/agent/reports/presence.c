@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The device's side of qnetd/logic/presence.c: it reports on its host, and learns about the other nodes. */
+/*
+ * The device's side of qnetd/logic/decision/presence.c: it reports on its host, and learns about the other
+ * nodes.
+ */
 #include "qdevice/logic/agent/reports/presence.h"
 
 #include <string.h>

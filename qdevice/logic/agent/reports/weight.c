@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Chooses the weight that goes with the report of a ring (qnetd/logic/ranking.h).
+ * Chooses the weight that goes with the report of a ring (qnetd/logic/algorithms/ranking.h).
  *
  * The partitions must be compared as they were before the vote was decided, because the decision itself makes
  * resource managers stop and start services. So a ring gets the newest weight from before it formed. It keeps
@@ -14,7 +14,7 @@
  * Uses the first measurement for the present ring. A device that starts during a partition has no earlier
  * weight. If its ring stayed without a weight, the tie-breaker could take the vote from the side that runs
  * the services. The arbiter lets a node that has just connected wait for a few seconds
- * (qnetd/logic/arrival.c), which is enough for the first measurement.
+ * (qnetd/logic/rules/arrival.c), which is enough for the first measurement.
  */
 static void take_first(struct agent *a, struct wire_weight weight)
 {
