@@ -92,6 +92,7 @@ struct session_part {
     uint32_t lease_ms;
     /* When this session's lease ends: lease_ms after the newest answered request was sent. */
     uint64_t heard_until_ms;
+    uint64_t round_trip_ms;         /* how long the newest answer took */
     uint32_t slow_answers;          /* how many answers in a row have been slow, up to SLOW_ANSWERS */
     uint32_t echo_seq;              /* the number of the newest echo */
     struct echo echoes[ECHOES_MAX]; /* the unanswered echoes, the oldest first */

@@ -184,7 +184,8 @@ TEST(group_member_is_left_early_unless_its_last_four_answers_were_slow)
     expect_close_after(1250);
 }
 
-TEST(session_that_begins_slowly_is_kept_while_other_addresses_are_tried)
+/* Begins a session with a group's arbiter that has two addresses, and that takes 700 ms to answer INIT. */
+static void begin_slow_session(void)
 {
     decided_by_group(7, "1", WIRE_VOTE_ACK);
     agent_driver_pass(&d, 1250);
@@ -193,8 +194,30 @@ TEST(session_that_begins_slowly_is_kept_while_other_addresses_are_tried)
     agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
     agent_driver_pass(&d, 700);
     agent_driver_init_reply(&d, WIRE_ERROR_NONE);
-    assert_non_null(strstr(agent_driver_pass(&d, 1250 - 700), "CONNECT 1"));
-    expect_close_after(1250);
+}
+
+TEST(slow_session_is_kept_while_other_addresses_are_tried_for_a_missing_answer)
+{
+    begin_slow_session();
+    assert_null(strstr(agent_driver_pass(&d, 700 + 500 - 1), "CONNECT"));
+    assert_non_null(strstr(agent_driver_pass(&d, 1), "CONNECT 1"));
+    expect_close_after(2500 - 700 - 1200);
+}
+
+/* The other address may be a nearer arbiter of the group, which would win and then turn the node away. */
+TEST(no_other_address_is_tried_while_a_distant_group_member_keeps_answering)
+{
+    uint32_t seq;
+
+    begin_slow_session();
+    seq = d.echo_seq;
+    assert_null(strstr(agent_driver_pass(&d, 400), "CONNECT"));
+    for (int i = 0; i < 20; i++) {
+        assert_null(strstr(agent_driver_pass(&d, 500), "CONNECT"));
+        agent_driver_echo_reply(&d, seq++);
+    }
+    assert_null(strstr(agent_driver_pass(&d, 1), "CLOSE"));
+    agent_driver_fini(&d);
 }
 
 static const char *next_attempt(void)

@@ -317,15 +317,24 @@ static bool other_host_can_take_over(const struct agent *a)
  * At least two echoes must be unanswered. If the device itself has stalled, its timer fires while the reply
  * to the last echo is still in its socket. Upstream's arbiter is never left early: it would refuse the new
  * connection as a duplicate.
+ *
+ * A distant arbiter can need half of the lease even when all is well. If it is in a group, a nearer address
+ * may be another arbiter, which would turn this node away. So an answer must also be missing: the oldest echo
+ * must have waited for the usual round trip, and for one echo interval more.
  */
 static uint64_t detour_ms(const struct agent *a)
 {
+    uint64_t half_ms = a->session.heard_until_ms - a->session.lease_ms / 2;
+
     if (a->link.state != AGENT_READY || !a->session.ours || a->session.echo_count < 2 ||
         rounds_are_running(a))
         return AGENT_NEVER;
     if (!other_host_can_take_over(a) && a->rounds.hosts[a->rounds.host].count < 2)
         return AGENT_NEVER;
-    return a->session.heard_until_ms - a->session.lease_ms / 2;
+    if (a->session.group != 0 && agent_session_is_slow(a))
+        return MAX(half_ms,
+                   a->session.echoes[0].sent_ms + a->session.round_trip_ms + a->config.timing.echo_ms);
+    return half_ms;
 }
 
 static void take_detour(struct agent *a)

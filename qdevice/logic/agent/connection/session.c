@@ -19,6 +19,7 @@
  */
 static void note_round_trip(struct agent *a, uint64_t round_trip_ms)
 {
+    a->session.round_trip_ms = round_trip_ms;
     if (RENEWAL_ROUND_TRIPS * round_trip_ms <= a->session.lease_ms / 2)
         a->session.slow_answers = 0;
     else if (a->session.slow_answers < SLOW_ANSWERS)
