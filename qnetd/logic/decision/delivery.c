@@ -8,10 +8,10 @@
  * have ended. The new grants are recorded before the ACKs are sent. The setting vote_lease=upstream (not
  * `strict`) gives up the leases and the record. These functions keep the guarantee:
  *
- *  - deliver() sets the order: send_nacks(), find_blockers(), the record, and only then release().
+ *  - deliver() sets the order: send_nacks(), find_blockers(), the record, and then send_acks().
  *  - send_verdict() sends every VOTE_INFO. With an ACK, it makes the node a holder.
  *  - conflicts() and is_blocker() say who may still be casting a vote. is_beyond_doubt() exempts a majority.
- *  - delivery_on_persisted() calls release() once the record is stored.
+ *  - delivery_on_persisted() calls send_acks() once the record is stored.
  *  - A grant ends in end_of_vote(), after a confirmed NACK. If its holder disconnects, it ends in
  *    delivery_on_departure() or drop_expired_grants(), at the time that start_expiry() has set.
  *
@@ -204,7 +204,7 @@ static void remember_grant(struct cluster *cluster, uint64_t now_ms)
 }
 
 /* Sends ACK to the winners. The caller has finished waiting for other grants and for the record. */
-static void release(struct arbiter *a, struct cluster *cluster)
+static void send_acks(struct arbiter *a, struct cluster *cluster)
 {
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
 
@@ -266,7 +266,7 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
                           "Make the state directory writable",
                           PERSIST_RETRY_MS);
     } else {
-        release(a, cluster);
+        send_acks(a, cluster);
     }
     conclude(a, cluster);
 }
@@ -457,7 +457,7 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
     if (blockers.code != WAIT_NONE)
         wait_for(a, cluster, &blockers);
     else if (!a->settings.strict || record_is_in_place(a, cluster))
-        release(a, cluster);
+        send_acks(a, cluster);
     else if (record_is_under_way(a, cluster))
         set_phase(cluster, CLUSTER_PERSISTING);
     else if (cluster->phase != CLUSTER_PERSISTING || cluster->record.retry_ms == ARBITER_NEVER)
@@ -528,7 +528,7 @@ static void decide(struct arbiter *a, struct cluster *cluster, const struct view
     view_warn(a, cluster, view);
 }
 
-static void wait_for_agreement(struct arbiter *a, struct cluster *cluster, const char *why)
+static void wait_for_stable_view(struct arbiter *a, struct cluster *cluster, const char *why)
 {
     set_phase(cluster, CLUSTER_UNSTABLE);
     if (cluster->unstable_until_ms == ARBITER_NEVER)
@@ -560,7 +560,7 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
         cluster->verdict = (struct verdict){.winner = VERDICT_NOBODY, .rank = VERDICT_NONE};
         break;
     case VIEW_UNSTABLE:
-        wait_for_agreement(a, cluster, storage.why);
+        wait_for_stable_view(a, cluster, storage.why);
         break;
     case VIEW_STABLE:
         if (storage.why[0] == '\0')
@@ -632,7 +632,7 @@ void delivery_on_inquorate(struct arbiter *a, struct session *session)
  * votequorum waits for the new vote, but only for quorum.device.sync_timeout. If that timeout is too short,
  * the survivor loses quorum until its ACK arrives.
  */
-void delivery_on_lost_quorum(struct arbiter *a, struct session *session)
+void delivery_advise_on_timeouts(struct arbiter *a, struct session *session)
 {
     struct cluster *cluster = session->cluster;
     uint32_t longest_ms = 0;

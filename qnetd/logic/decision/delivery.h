@@ -17,8 +17,8 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster);
  */
 void delivery_on_confirmation(struct arbiter *a, struct session *session, uint32_t seq);
 
-/* Handles a member that has just lost quorum. Logs advice if it was waiting for another grant to expire. */
-void delivery_on_lost_quorum(struct arbiter *a, struct session *session);
+/* Logs advice if a member that has just lost quorum was waiting for another grant to expire. */
+void delivery_advise_on_timeouts(struct arbiter *a, struct session *session);
 
 /* Handles a member that reports that it is not quorate. If it was withdrawing its vote, that is now done. */
 void delivery_on_inquorate(struct arbiter *a, struct session *session);

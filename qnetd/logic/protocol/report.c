@@ -268,7 +268,7 @@ static void on_quorum(struct arbiter *a, struct session *session, const struct w
     member->reported.has_quorum = true;
     member->reported.quorate = message->u.node_list.quorate;
     if (was_quorate && !member->reported.quorate)
-        delivery_on_lost_quorum(a, session);
+        delivery_advise_on_timeouts(a, session);
     if (!member->reported.quorate)
         delivery_on_inquorate(a, session);
     else if (told_nack && !member->vote.withdrawing)
