@@ -99,7 +99,7 @@ soak-crash: test-build ## join, leave, restore and the certificate tools, interr
 # -- whole systems ---------------------------------------------------------------------------------
 # For another release, the packages are built from HEAD in a fresh tree of that release.
 # test_units.py installs this machine's build, so it always boots this machine's release.
-soak-packages: test-build $(if $(Q_RELEASE),,packages) ## the units, the README, pcs, crm and upgrades under systemd (Q_RELEASE=trixie): 30 minutes
+soak-packages: test-build $(if $(Q_RELEASE),,packages) ## the units, the README, pcs, crm and upgrades under systemd (Q_RELEASE=trixie): 35 minutes
 ifneq ($(Q_RELEASE),)
 	@Q_TAKE=build/packages-$(Q_RELEASE) .ci/debian $(Q_RELEASE) sh -c 'make packages && mv build/packages build/packages-$(Q_RELEASE)'
 endif
