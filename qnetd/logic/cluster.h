@@ -113,8 +113,8 @@ struct member_vote {
 
 enum grant_state {
     GRANT_NONE,    /* the node cannot be casting an ACK of ours */
-    GRANT_HELD,    /* connected; an ACK is in force, or its revocation is not confirmed yet */
-    GRANT_EXPIRING /* disconnected; the ACK may be in force until grant_end_ms() */
+    GRANT_HELD,    /* connected; an ACK may be in force, even one from before this session */
+    GRANT_EXPIRING /* has not reported since it left; the ACK may last until grant_end_ms() */
 };
 
 /* Whether a node may be casting an ACK of ours, connected or not, and what the record on disk says about

@@ -8,9 +8,9 @@
  * The vote is a lease. AGENT_ACT_CAST tells the *voter*, a small process of its own that alone polls
  * votequorum, what to cast, for which ring, and until when at most. When that time has passed, or the agent
  * has died, the voter casts NO for the newest ring. Only an answer from the arbiter renews the lease. The
- * lease ends `lease_ms` after the newest answered request was *sent*. The arbiter received that request
- * later, so its own countdown never ends first. A NACK is confirmed to the arbiter only when votequorum has
- * accepted a NO for its present ring.
+ * lease ends `lease_ms` after the newest answered INIT or echo was *sent*. The arbiter received that
+ * request later, so its own countdown never ends first. A NACK is confirmed to the arbiter only when
+ * votequorum has accepted a NO for its present ring.
  *
  * States of the link to the arbiter:
  *
@@ -19,8 +19,9 @@
  *    └────────────┴─────────────┴─────────────┴───────────┴──────────┴────────┘
  *                      any failure: next address, then pause
  *
- * Lookups and TCP attempts overlap, and a late one may succeed in any state (connection/rounds.c). But only
- * one connection at a time is adopted, and goes on to PREINIT (connection/link.c).
+ * RESOLVING and CONNECTING are phases of connection/rounds.c. Its lookups and TCP attempts overlap, and a
+ * late one may succeed in any state. But only one connection at a time is adopted, and goes on to PREINIT
+ * (connection/link.c). Without TLS, it skips SECURING.
  *
  * What is cast (YES always ends with the lease; "ride" = the arbiter is ours and honours the lease):
  *
@@ -29,8 +30,9 @@
  *   READY, verdict ACK for the ring        | YES
  *   READY, verdict NACK for the ring       | NO
  *   READY, new ring, no verdict yet        | nothing (votequorum waits), NO when the lease ends or the
- *                                          | verdict times out, or at once if a NACK for the former ring is
- *                                          | still to be confirmed
+ *                                          | verdict times out
+ *   new ring, and a rival need not wait    | NO at once: the node had no ACK, is a minority under ffsplit,
+ *                                          | or has yet to confirm a NACK (vote_on_ring())
  *   READY, ACK, then ASK_LATER or the like | YES until the lease ends, which echoes do not prolong any more
  *   link lost, verdict ACK, ride           | YES until the lease ends
  *   link lost, verdict ACK, no ride        | NO

@@ -245,8 +245,8 @@ static void on_membership(struct arbiter *a, struct session *session, const stru
     member->vote.relapsed = false;
     member->vote.withdrawing = false; /* the node will get a new verdict for its new ring */
     /*
-     * Ignore a confirmation that is still on its way. It is for the former ring, and a device confirms such a
-     * vote without casting it.
+     * Ignore a confirmation that is still on its way. It is for the former ring, and upstream's device
+     * confirms such a vote without casting it.
      */
     member->vote.unconfirmed = false;
     if (algorithm_of(session)->decide == NULL) {
