@@ -181,7 +181,7 @@ def monitor(readme, node):
 
 def back(readme, nodes):
     """To Debian's packages on one node."""
-    follow(nodes[1], readme["sh", "back"])
+    paste(nodes[1], readme["sh", "back"], {APT: "y", r"corosync\.conf \(Y/I/N/O": "n"})
     check("/usr/sbin/corosync " in nodes[1].run("systemctl show -p ExecStart corosync")[1], "the upstream core is back")
     wait_three_votes(nodes, "with it")
 
