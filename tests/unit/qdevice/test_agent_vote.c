@@ -418,6 +418,7 @@ TEST(init_that_was_waiting_does_not_hold_up_the_next_connection)
     agent_driver_event(&d, AGENT_EV_CONNECTED);
     agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SECURED), "SEND INIT");
+    agent_driver_fini(&d);
 }
 
 TEST(shutdown_while_init_waits_for_the_withdrawal_stops_without_sending_init)
@@ -426,6 +427,7 @@ TEST(shutdown_while_init_waits_for_the_withdrawal_stops_without_sending_init)
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "NO");
     assert_false(d.stopped);
     assert_string_equal(agent_driver_cast_done(&d), "CLEAN_SHUTDOWN; STOP");
+    agent_driver_fini(&d);
 }
 
 /* The node's lease has ended, so another node may have the vote by now. */
