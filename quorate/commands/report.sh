@@ -3,9 +3,9 @@
 # Usage: quorate-report REDACTED-CONFIGURATION LOG-FILE   (report.c runs it; either may be empty)
 # Implements `quorate report`, which packs this host's status and logs into an archive for support.
 #
-# All sources are read in parallel, with a time limit, so a daemon that hangs delays nothing. The archive must contain
-# no secrets: logs are filtered, and corosync.conf itself, private keys, certificate databases and
-# the configuration keys in cmap are never read.
+# All sources are read in parallel, with a time limit, so a daemon that hangs costs only its own file. The archive must
+# contain no secrets: logs are filtered, and corosync.conf itself, private keys, certificate databases and the
+# configuration keys in cmap are never read.
 set -u
 umask 077
 
@@ -17,12 +17,25 @@ directory=$(mktemp -d) || exit 3
 trap 'rm -rf "$directory"' EXIT
 mkdir "$directory/$name"
 
-# take FILE COMMAND...: its output, if the command exists.
+# Usage: run_limited COMMAND...
+# Runs a command with a time limit, and says so if it was stopped. quorate has its own timeouts, which add up to more
+# than two minutes if it has to wait for the simulation of a failover.
+run_limited() {
+    limit_s=10
+    [ "$1" != quorate ] || limit_s=150
+    timeout --kill-after=1 $limit_s "$@"
+    case $? in
+    124 | 137) echo "$1 did not finish within $limit_s s." ;;
+    esac
+}
+
+# Usage: take FILE COMMAND...
+# Writes the command's output into the file, in the background, if the command exists.
 take() {
     file=$directory/$name/$1
     shift
     command -v "$1" >/dev/null || return 0
-    timeout --kill-after=1 10 "$@" >"$file" 2>&1 </dev/null &
+    run_limited "$@" >"$file" 2>&1 </dev/null &
 }
 
 take quorate.txt quorate

@@ -10,6 +10,7 @@ import time
 
 import pytest
 
+from lab.admin import root
 from lab.arbiter import ARBITER_NUMBER
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, own_etc, quorate, wait_finding, wait_names
@@ -352,7 +353,7 @@ def test_report_without_secrets__archive_has_the_state_but_no_keys(lab):
 
 def _report_of(node):
     """{name: text} of the files in a new archive, none of which may have the password."""
-    env = {"PATH": f"{os.environ['Q_BUILD']}/quorate:/usr/sbin:/usr/bin"}
+    env = {"PATH": f"/run/bin:{os.environ['Q_BUILD']}/quorate:/usr/sbin:/usr/bin"}
     done = node.host.run(["/usr/bin/sh", "-c", "cd /var/log && quorate report"], env=env, ok=True)
     with tarfile.open(node.host.path("log", done.out.split(":")[0])) as archive:
         files = {
@@ -362,6 +363,23 @@ def _report_of(node):
         }
     assert [name for name, text in files.items() if "Sesame" in text] == [], "files that have the password"
     return files
+
+
+def test_report_of_slow_sources__waits_for_quorate_and_names_what_hangs(lab):
+    """On a busy node, or while it simulates a failover, quorate takes longer than the other sources may."""
+    arbiter = lab.arbiter()
+    scripts = {
+        "quorate": f"""[ "$1" = report ] || sleep 12; exec '{program("quorate/quorate", "ours")}' "$@" """,
+        "crm_mon": "exec sleep 1000",
+    }
+    directory = root(arbiter, "/run/bin")
+    directory.mkdir()
+    for name, script in scripts.items():
+        (directory / name).write_text(f"#!/bin/sh\n{script}\n", encoding="utf-8")
+        (directory / name).chmod(0o755)
+    files = _report_of(arbiter)
+    assert "quorate_arbiter_up 1" in files["metrics.txt"]
+    assert "crm_mon did not finish within 10 s" in files["crm_mon.txt"]
 
 
 @pytest.mark.mixes(*OUR_CORE)
