@@ -3,17 +3,43 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/facts/redact.h"
 #include "quorate/logic/facts/settings.h"
 
 /* ---- network ---- */
 
+/* Returns whether `text` is a numeric address in 127.0.0.0/8, and not a name. */
+static bool is_literal_loopback(const char *text)
+{
+    return text_starts_with(text, "127.") && text[strspn(text, "0123456789.")] == '\0';
+}
+
+/*
+ * Returns whether corosync.conf gives every node a different, numeric loopback address on link 0. Such a
+ * cluster is meant to run on one machine, where its nodes do hear each other.
+ */
+static bool is_cluster_on_one_machine(const struct core_facts *core)
+{
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        const char *address = core->nodes[i].links[0].address;
+
+        if (!is_literal_loopback(address))
+            return false;
+        for (uint32_t earlier = 0; earlier < i; earlier++) {
+            if (strcmp(address, core->nodes[earlier].links[0].address) == 0)
+                return false;
+        }
+    }
+    return true;
+}
+
 bool check_loopback_address(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
 
-    if (core->loopback_address[0] == '\0')
+    if (core->loopback_address[0] == '\0' || is_cluster_on_one_machine(core))
         return false;
     f->is_outage = !core->quorate;
     SAY(f->what,
