@@ -69,7 +69,7 @@ sudo make release       build everything that is published into build/release/ (
 
 sudo make demo          a real cluster loses its link, a node and its arbiter
                         (TIMELINE=ours or upstream: what those daemons do meanwhile)
-make demo               without root or namespaces, the arbiter alone
+make demo               without root, the arbiter alone
 make format             format the C and Python files
 sudo make tidy          run clang-tidy on the programs' code (FILES=...)
 make compile_commands.json

@@ -42,7 +42,7 @@ def pytest_itemcollected(item):
     """Limit each tier's mark to one mix of a scenario: the first, unless the mark names another with `mix=`.
 
     A scenario runs with its first mix and with the mixes that are in a tier, unless --mix asks for others."""
-    if not item.get_closest_marker("scenario"):
+    if "mix" not in item.fixturenames:
         return
     mix, mixes = item.callspec.params["mix"], _mixes(item)
     runs_by_default = mix == mixes[0]

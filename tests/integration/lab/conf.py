@@ -48,6 +48,8 @@ class ClusterConfig:
     family: int = 4
     ids: tuple = ()
     """The node IDs, unless they are 1 to `nodes`."""
+    addresses: dict = dataclasses.field(default_factory=dict)
+    """{node id: its address}, for nodes that are not on the lab's nets."""
     first_host: int = 0
     """Added to a node id, this gives the number of the node's host, so that two clusters can share a lab."""
 
@@ -116,7 +118,8 @@ class ClusterConfig:
                 "node",
                 {
                     **{
-                        f"ring{link}_addr": Wires.address(net, self.host_number(i), self.family)
+                        f"ring{link}_addr": self.addresses.get(i)
+                        or Wires.address(net, self.host_number(i), self.family)
                         for link, net in list(enumerate(Wires.NETS))[: self.links]
                     },
                     "nodeid": i,
