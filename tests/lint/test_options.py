@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Options: what a program accepts (its tables in the source), what --help shows and what its manual page describes are
 the same. Every setting of -S is in the page."""
+import functools
 import re
 import subprocess
 
@@ -153,6 +154,7 @@ def quorate(*words):
     return subprocess.run([BUILD / "quorate/quorate", *words], capture_output=True, text=True, check=False)
 
 
+@functools.cache
 def options_of(command):
     """{name: whether it takes a value}"""
     return dict(re.findall(r"^  (--[a-z-]+)(=?)", quorate("help", command).stdout, re.MULTILINE))
