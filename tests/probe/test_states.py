@@ -15,7 +15,7 @@ from lab import pacemaker
 from lab.pacemaker import FENCE_DEVICE, PLAIN, PROMOTABLE, dummy, location, meta
 from lab.services import PRIORITY
 
-pytestmark = pytest.mark.quick
+pytestmark = pytest.mark.ci
 
 PROBE = BUILD / "probe" / "quorate-services"
 GUEST = '<node_state id="b-0" uname="b-0" remote_node="true" in_ccm="true"/>'
