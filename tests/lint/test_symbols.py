@@ -44,12 +44,12 @@ def symbols(archive, *options):
         stdout=subprocess.PIPE,
         stderr=subprocess.DEVNULL,
         check=True,
-        encoding="ascii",
+        text=True,
     ).stdout
     member = ""
     for line in out.splitlines():
         if line.endswith("]:"):
-            member = line[line.index("[") + 1 : -2]
+            member = line[line.rindex("[") + 1 : -2]
         elif line.strip():
             yield member, line.split()[0]
 
@@ -91,6 +91,12 @@ WRONG = {
 @pytest.mark.parametrize("name", WRONG)
 def test_wrong_sample_is_reported(name, tmp_path):
     assert check([sample(tmp_path, "bad", WRONG[name])])
+
+
+def test_archive_may_have_any_path(tmp_path):
+    directory = tmp_path / "Téléchargements [1]"
+    directory.mkdir()
+    assert check([sample(directory, "bad", WRONG["exit"])]) == ["bad.a(bad.c.o) calls exit"]
 
 
 def test_accepts_calls_between_pure_libraries(tmp_path):

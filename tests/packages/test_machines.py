@@ -157,8 +157,8 @@ def test_demo_and_tests_pass_with_a_foreign_environment():
     Clone().assert_demo_and_tests_pass(f"sudo env PATH=$PATH LANG=de_DE.UTF-8 TZ=CET-1CEST QUORATE_DATA=/x {proxy}")
 
 
-def test_demo_and_tests_pass_with_a_space_in_the_path():
-    Clone(name="my projects/quorate").assert_demo_and_tests_pass()
+def test_demo_and_tests_pass_with_a_space_and_accents_in_the_path():
+    Clone(name="Téléchargements/my projects/quorate").assert_demo_and_tests_pass()
 
 
 def test_demo_and_tests_pass_with_noexec_on_tmp():

@@ -72,7 +72,7 @@ def test_restore_under_running_cluster__takes_no_vote_away_unless_forced(lab):
     arbiter.stop()
     unit = pathlib.Path(f"/proc/{host.pid}/root/run/systemd/system/corosync-qnetd.service")
     unit.parent.mkdir(parents=True, exist_ok=True)
-    unit.write_text(f"[Service]\nExecStart='{program('corosync-qnetd', 'ours')}' -f\n", encoding="ascii")
+    unit.write_text(f"[Service]\nExecStart='{program('corosync-qnetd', 'ours')}' -f\n", encoding="utf-8")
     run(host, "/usr/bin/mount", "-t", "tmpfs", "none", "/lib/systemd/system")
     run(
         host, "/usr/bin/mount", "--bind", pathlib.Path(isolate.__file__).with_name("systemctl.py"), "/usr/bin/systemctl"

@@ -221,7 +221,7 @@ def test_prometheus_scrapes__node_and_arbiter_deliver_their_metrics(lab):
         targets.append(f"{lab.wires.address('arb', number)}:5480")
         start(host, f"--listen={targets[-1]}", "--public")
     config = one.host.path("output", "prometheus.yml")
-    config.write_text(_SCRAPING.format(rules=_MONITORING / "alerts.yml", targets=targets), encoding="ascii")
+    config.write_text(_SCRAPING.format(rules=_MONITORING / "alerts.yml", targets=targets), encoding="utf-8")
     one.host.start(
         [
             "/usr/bin/prometheus",
