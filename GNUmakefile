@@ -7,6 +7,16 @@
 #   build-fuzz/      the fuzz targets with libFuzzer (clang)
 #   build-coverage/  with line counters (gcc)
 
+# A source that is dated after the clock stays newer than all that is made from it, so configure would run again and again.
+# That happens if the clock is slow, or if a zip file comes from another time zone.
+FIND_FUTURE_SOURCES := find . -path ./.git -prune -o -path './build*' -prune -o -newermt now
+ifneq ($(shell $(FIND_FUTURE_SOURCES) -print -quit 2>/dev/null),)
+$(info Some sources are dated after this machine's clock. Setting their dates to now.)
+ifneq ($(shell $(FIND_FUTURE_SOURCES) -exec touch -h {} + || echo failed),)
+$(error Cannot set the dates. Correct the clock, or build in a copy of the sources)
+endif
+endif
+
 # After `./configure` in this directory, autoconf allows no build in another one. Then automake's Makefile takes over,
 # except for the targets that need no build of their own.
 CONFIGURED_IN_PLACE := $(wildcard Makefile)

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The usual build, with a plain ./configure, and the flags that configure has chosen."""
+import os
 import pathlib
 import re
+import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -45,6 +48,16 @@ def test_plain_configure_keeps_system_paths_and_git_ignores_its_products(tmp_pat
     assert paths == ["/usr/local/bin", "/etc", "/var", "/run"]
     built = expand(tmp_path, "$(PROGRAMS) $(check_PROGRAMS) $(EXTRA_PROGRAMS) $(CLEANFILES) pycache/file")
     tree.assert_none([f"{path} is missing from .gitignore" for path in built if not is_ignored(path)])
+
+
+@pytest.mark.ci
+def test_configure_is_made_once_from_sources_dated_after_the_clock(tmp_path):
+    tomorrow = time.time() + 24 * 3600
+    for path in tree.files():
+        (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+        os.utime(shutil.copy(SRC / path, tmp_path / path), (tomorrow, tomorrow))
+    for options in ([], ["--question"]):
+        subprocess.run(["make", *options, "configure"], cwd=tmp_path, env={"PATH": os.environ["PATH"]}, check=True)
 
 
 @pytest.mark.ci
