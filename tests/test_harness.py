@@ -4,6 +4,7 @@
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -12,7 +13,7 @@ import types
 import pytest
 
 from build_info import SRC
-from lab import stalls
+from lab import isolate, stalls
 from lab.our_device import split_brain_ms
 from lab.wait import Failure, wait_for
 from lab.watch import Watch, overlaps
@@ -76,6 +77,15 @@ def test_scenarios_fail_without_namespaces():
     status, output = _pytest(*arguments, "--allow-skips", wrapper=wrapper)
     assert status == pytest.ExitCode.OK, output
     assert re.match("Skipped 2 .*namespaces.*--privileged", output.splitlines()[-1]), output
+
+
+@pytest.mark.ci
+def test_sandbox_needs_no_pidfd(monkeypatch):
+    """Old kernels lack pidfd_open, and some seccomp filters refuse it."""
+    monkeypatch.delattr(os, "pidfd_open")
+    assert isolate.call(os.getppid, 60) == 1
+    with pytest.raises(Failure, match="took longer than"):
+        isolate.call(signal.pause, 0.1)
 
 
 def _make(*arguments, wrapper=()):

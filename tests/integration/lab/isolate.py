@@ -18,7 +18,6 @@ import ctypes
 import os
 import pathlib
 import pickle
-import select
 import shutil
 import signal
 import stat
@@ -32,7 +31,7 @@ from typing import IO, Any
 
 from build_info import BUILD, UPSTREAM
 
-from .wait import check
+from .wait import POLL_S, check
 
 CLONE_NEWNS = 0x00020000
 CLONE_NEWUTS = 0x04000000
@@ -240,11 +239,11 @@ class Job:
         self._pid = os.fork()
         if self._pid == 0:
             _call_inside(function, self._outcome)
-        self._pidfd = os.pidfd_open(self._pid)
         self._status = None
 
-    def _has_ended(self, wait_s: float) -> bool:
-        return bool(select.select([self._pidfd], [], [], max(0, wait_s))[0])
+    def _has_ended(self) -> bool:
+        """Ask without reaping the process. A pidfd would save the polling, but not every machine allows one."""
+        return os.waitid(os.P_PID, self._pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is not None
 
     @property
     def seconds(self) -> float:
@@ -252,14 +251,13 @@ class Job:
 
     def is_over(self) -> bool:
         """Whether `result` would return at once."""
-        return self._has_ended(0) or self.seconds >= self.timeout_s
+        return self._has_ended() or self.seconds >= self.timeout_s
 
     def kill(self) -> None:
         """End the call, and every process that it has started."""
         if self._status is None:
             os.kill(self._pid, signal.SIGKILL)
             self._status = os.waitstatus_to_exitcode(os.waitpid(self._pid, 0)[1])
-            os.close(self._pidfd)
 
     def result(self) -> Any:
         """Wait for the function, and return its result, which must be picklable. Call this only once.
@@ -267,7 +265,9 @@ class Job:
         Raises `Failure` if the function has raised anything, with its traceback, or has run out of time."""
         with self._outcome:
             try:
-                check(self._has_ended(self.timeout_s - self.seconds), f"took longer than {self.timeout_s:g} s")
+                while not self.is_over():
+                    time.sleep(POLL_S)
+                check(self._has_ended(), f"took longer than {self.timeout_s:g} s")
             finally:
                 self.kill()
             check(self._status == 0, f"the sandbox ended with status {self._status}")
