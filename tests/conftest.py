@@ -74,6 +74,8 @@ def describe_skips(reasons):
     reason, count = collections.Counter(reasons).most_common(1)[0]
     skipped = f"Skipped {len(reasons)} of the tests, as listed above"
     if reason.startswith("skips "):  # cases of a test in C
+        if any("this machine lacks" in other for other in reasons):  # privileges would not help
+            return f"{skipped}."
         return f"{skipped}: run them as root, and in a container with --privileged."
     if count == len(reasons):
         return f"{skipped}, because {reason.replace('needs', 'they need', 1)}."

@@ -155,6 +155,12 @@ def test_tap_output_and_exit_status_decide_the_outcome(output, status, outcome):
 
 
 @pytest.mark.quick
+def test_skipped_case_says_what_the_machine_lacks():
+    with pytest.raises(pytest.skip.Exception, match="^skips a; this machine lacks IPv6$"):
+        check_tap("1..1\n# this machine lacks IPv6\nnot ok 1 # SKIP a\n", 0)
+
+
+@pytest.mark.quick
 @pytest.mark.parametrize("winners, losers", [("1", "2"), ("1,2", "3,4")])
 @pytest.mark.parametrize(
     "ring_ms, quorum_ms, expected_ms",

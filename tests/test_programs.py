@@ -55,7 +55,9 @@ def check_tap(output, status):
         summary = f"{len(results)} of {planned} cases ran, and the exit status is {status}"
         pytest.fail("\n".join([*failed, summary]), pytrace=False)
     if skipped:
-        pytest.skip("skips " + ", ".join(_skipped_case(line) for line in skipped))
+        cases = ", ".join(_skipped_case(line) for line in skipped)
+        lacks = sorted(set(re.findall(r"^# (this machine lacks .*)", output, re.MULTILINE)))  # unit/support/unit.h
+        pytest.skip("; ".join([f"skips {cases}", *lacks]))
 
 
 def _run(argv, **environment):

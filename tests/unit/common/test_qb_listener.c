@@ -5,6 +5,7 @@
  */
 #include <sched.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -67,12 +68,26 @@ static void end(int fd, pid_t pid)
     waitpid(pid, NULL, 0);
 }
 
+/* Returns whether SO_PEERCRED describes the caller instead of its peer, as it does under gVisor. */
+static bool peer_appears_as_self(int fd)
+{
+    struct ucred peer;
+    socklen_t size = sizeof(peer);
+
+    assert_int_equal(getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size), 0);
+    return peer.pid == getpid();
+}
+
 static void check(uid_t uid, int namespaces, enum q_err wanted, const char *words)
 {
     struct q_failure why = {""};
     pid_t pid, peer = 0;
     int fd = connect_to(uid, namespaces, &pid);
 
+    if (peer_appears_as_self(fd)) {
+        end(fd, pid);
+        skip_for_lack_of("an SO_PEERCRED that names the peer");
+    }
     assert_int_equal(qb_connections_check(service, &peer, &why), wanted);
     assert_int_equal(peer, pid);
     assert_non_null(strstr(why.text, words));

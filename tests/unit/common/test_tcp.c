@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <string.h>
@@ -28,15 +29,27 @@ static void check_prompt(int fd)
     assert_string_equal(congestion_control, "reno");
 }
 
+static bool has_option(int name)
+{
+    socklen_t size = sizeof(int);
+    int value, fd = socket(AF_INET, SOCK_STREAM, 0);
+    bool is_unknown = getsockopt(fd, IPPROTO_TCP, name, &value, &size) != 0 && errno == ENOPROTOOPT;
+
+    close(fd);
+    return !is_unknown;
+}
+
 /* The device sets the options on its connection. The arbiter's connections inherit them from the listener. */
 TEST(low_latency_options_apply_to_both_ends_of_a_connection)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t size = sizeof(address);
-    int listener = socket(AF_INET, SOCK_STREAM, 0);
-    int device = socket(AF_INET, SOCK_STREAM, 0);
-    int accepted;
+    int listener, device, accepted;
 
+    if (!has_option(TCP_THIN_LINEAR_TIMEOUTS))
+        skip_for_lack_of("the socket option TCP_THIN_LINEAR_TIMEOUTS");
+    listener = socket(AF_INET, SOCK_STREAM, 0);
+    device = socket(AF_INET, SOCK_STREAM, 0);
     assert_true(listener >= 0 && device >= 0);
     tcp_be_prompt(listener);
     assert_int_equal(bind(listener, (struct sockaddr *)&address, size), 0);

@@ -57,8 +57,11 @@ static enum outcome lock_with(unsigned capability)
 {
     struct rlimit limit = {LIMIT, LIMIT}, present;
     int status = 0;
-    pid_t pid = fork();
+    pid_t pid;
 
+    if (locked_kib() < 0)
+        skip_for_lack_of("VmLck in /proc/self/status");
+    pid = fork();
     assert_true(pid >= 0);
     if (pid == 0) {
         if (setrlimit(RLIMIT_MEMLOCK, &limit) != 0 && getrlimit(RLIMIT_MEMLOCK, &present) == 0)

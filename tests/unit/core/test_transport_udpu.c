@@ -251,10 +251,25 @@ TEST(transport_starts_disconnected_if_its_address_is_missing)
     assert_false(table->nodes[1].links[0].connected);
 }
 
+static bool has_ipv6_loopback(void)
+{
+    struct sockaddr_in6 address = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+    int fd = socket(AF_INET6, SOCK_DGRAM, 0);
+    bool is_bound;
+
+    if (fd < 0)
+        return false;
+    is_bound = bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0;
+    close(fd);
+    return is_bound;
+}
+
 TEST(datagrams_are_delivered_over_ipv6)
 {
     struct conf_address here = {.family = 6, .bytes = {[15] = 1}, .text = "::1"};
 
+    if (!has_ipv6_loopback())
+        skip_for_lack_of("the IPv6 address ::1");
     for (size_t i = 0; i < 3; i++)
         lab_nodes[1].list[i].addresses[0] = here;
     lab_nodes[1].config.links[0].local = here;

@@ -56,4 +56,7 @@ void unit_register(const char *name, CMUnitTestFunction run, struct unit_fixture
     }                                                                                                        \
     static void name(void **state __attribute__((unused)))
 
+/* Skips the case, and says what the machine lacks. Use a plain skip() if it lacks only privileges. */
+#define skip_for_lack_of(what) (print_message("# this machine lacks %s\n", what), skip())
+
 #endif
