@@ -78,10 +78,10 @@ TEST(lines_are_queued_in_order_while_the_log_daemon_is_stuck)
 {
     enum { COUNT = 3000 }; /* more lines than a socket can queue */
     int fd = open_daemon();
-    char text[32];
+    char text[256];
 
     for (int i = 0; i < COUNT; i++) {
-        snprintf(text, sizeof(text), "%d", i);
+        snprintf(text, sizeof(text), "%-200d", i); /* some kernels limit only the bytes */
         syslog_socket_write(&log_socket, LOG_INFO, text);
     }
     assert_true(log_socket.queue.size > 0);

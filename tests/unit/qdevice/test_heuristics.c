@@ -135,26 +135,27 @@ static enum wire_heuristics run(struct fixture *f, uint32_t timeout_ms)
     return f->result;
 }
 
-#define MANY_COMMANDS 60
-#define LONG_COMMAND_SIZE 4000
+/* Few but long commands, because some machines take a long time to start a process. */
+#define LONG_COMMANDS 8
+#define LONG_COMMAND_SIZE 60000
 
 TEST(command_list_larger_than_the_socket_buffer_is_run_completely)
 {
-    static struct heuristics_exec execs[MANY_COMMANDS];
-    static char names[MANY_COMMANDS][8];
+    static struct heuristics_exec execs[LONG_COMMANDS];
+    static char names[LONG_COMMANDS][8];
     static char line[LONG_COMMAND_SIZE] = "/bin/true ";
     struct fixture *f = *state;
 
     memset(line + strlen(line), 'x', sizeof(line) - 1 - strlen(line));
-    for (uint32_t i = 0; i < MANY_COMMANDS; i++) {
+    for (uint32_t i = 0; i < LONG_COMMANDS; i++) {
         snprintf(names[i], sizeof(names[i]), "c%u", i);
         execs[i] = (struct heuristics_exec){names[i], line};
     }
     f->config.execs = execs;
-    f->config.exec_count = MANY_COMMANDS;
+    f->config.exec_count = LONG_COMMANDS;
     configure(f);
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
-    execs[MANY_COMMANDS - 1].command = (char *)"/bin/false";
+    execs[LONG_COMMANDS - 1].command = (char *)"/bin/false";
     configure(f);
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_FAIL);
 }

@@ -56,7 +56,7 @@ TEST(enrolment_helper_is_reused_and_never_blocks_the_arbiter)
     assert_int_equal(pass_on(), Q_OK);
     assert_int_equal(enrolment.channel, channel);
     /* The helper reads nothing, so its socket fills up. The arbiter must then fail instead of blocking. */
-    for (unsigned i = 0; i < 1000 && pass_on() == Q_OK; i++)
+    for (unsigned i = 0; i < 10000 && pass_on() == Q_OK; i++)
         continue;
     assert_int_equal(pass_on(), Q_ERR_AGAIN);
     enrolment_end(&enrolment);
@@ -76,7 +76,7 @@ TEST(crashed_enrolment_helper_is_restarted_only_after_a_delay)
         nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
     } while (enrolment.channel >= 0); /* until the helper's death is noticed */
     assert_int_equal(err, Q_ERR_AGAIN);
-    enrolment.started_ms = 1;
+    enrolment.started_ms -= ENROLMENT_RESTART_MS;
     (void)pass_on();
     assert_true(enrolment.channel >= 0);
     enrolment_end(&enrolment);
