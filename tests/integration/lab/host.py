@@ -177,15 +177,15 @@ class Host:
                 os.close(writer)
                 os.execv("/usr/bin/sleep", ["sleep", "infinity"])
             except BaseException as error:
-                os.write(2, f"host {self.name}: {error}\n".encode())
+                os.write(writer, str(error).encode())
             finally:
                 os._exit(1)
         os.close(writer)
-        ready = os.read(reader, 1)
+        answer = os.read(reader, 4096)
         os.close(reader)
-        if ready != b"k":
+        if answer != b"k":
             os.waitpid(pid, 0)
-            raise Failure(f"cannot make host {self.name}")
+            raise Failure(f"cannot make host {self.name}: {answer.decode()}")
         return pid
 
     def _command(self, argv: Sequence[object]) -> list[str]:
