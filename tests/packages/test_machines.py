@@ -15,9 +15,14 @@ from packages.system import block, install, must, run
 
 HOME = "/srv/alice"
 CLUSTER_HAS_RUN = "db ran on n2 all the time"
+LOOPBACK_HAS_RUN = "n2 had quorum all the time"
 ARBITER_HAS_RUN = "The votes were right"
 CLUSTER_PACKAGES = "pacemaker pacemaker-cli-utils corosync corosync-qdevice corosync-qnetd pcs crmsh sbd"
-CONTAINER = "setpriv --bounding-set=-sys_admin,-net_admin,-sys_nice,-sys_resource,-sys_ptrace,-sys_time,-ipc_lock"
+CONTAINER = (
+    "setpriv --bounding-set=-all,+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,"
+    "+net_bind_service,+net_raw,+sys_chroot,+mknod,+audit_write,+setfcap"
+)
+"""Docker's default capabilities."""
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -66,22 +71,30 @@ class Clone:
         assert re.search(f"^This shows the arbiter alone, because .*{reason}", output, re.MULTILINE), output
         assert ARBITER_HAS_RUN in output
 
+    def assert_cluster_on_loopback(self, command, reason):
+        output = self.must(command)
+        assert re.search(f"^This cluster runs on loopback addresses, because .*{reason}", output, re.MULTILINE), output
+        assert LOOPBACK_HAS_RUN in output
 
-# ---- machines that cannot run a cluster. They come first, before the tests' own packages are installed ----
+
+# ---- machines that cannot run the full demo. They come first, before the tests' own packages are installed ----
+
+
+def test_demo_without_root_shows_the_arbiter_alone():
+    Clone().assert_arbiter_alone("make demo", "use sudo")
 
 
 @pytest.mark.parametrize(
     "wrapper, reason",
     [
-        pytest.param("", "use sudo", id="no root"),
         pytest.param("unshare -Ur", "user namespace", id="user namespace"),
         pytest.param(f"sudo {CONTAINER}", "--privileged", id="container"),
         pytest.param("sudo unshare --net sh -c 'ip link set lo up; $0 $@'", "Debian packages|unpacks", id="offline"),
     ],
 )
-def test_demo_shows_the_arbiter_alone(wrapper, reason):
+def test_demo_runs_a_cluster_on_loopback(wrapper, reason):
     install("iproute2")
-    Clone().assert_arbiter_alone(f"{wrapper} make demo", f"({reason})")
+    Clone().assert_cluster_on_loopback(f"{wrapper} make demo", f"({reason})")
 
 
 def test_arbiter_starts_after_a_plain_make():
@@ -108,7 +121,7 @@ def test_without_dpkg_the_requirements_are_named():
     assert "libmicrohttpd" in clone.must_fail("sudo make deps")
     assert "libmicrohttpd" in clone.must_fail("PKG_CONFIG_LIBDIR=/nowhere make")
     assert "does not use dpkg" in clone.must_fail("sudo make packages")
-    clone.assert_arbiter_alone("sudo make demo", "no dpkg")
+    clone.assert_cluster_on_loopback("sudo make demo", "no dpkg")
 
 
 # ---- other ways to build ----
@@ -130,6 +143,22 @@ def test_warning_stops_only_ci_and_make_quick():
     clone.must(f"{plant}; make")
     assert "error: #warning planted" in clone.must_fail("sudo make quick")
     assert "error: #warning planted" in Clone().must_fail(f"{plant}; CI=true make")
+
+
+# ---- an ordinary container ----
+
+
+def test_demo_and_tests_pass_with_dockers_limits_and_no_ipv6():
+    limits = """ip link set lo up
+        echo 1 >/proc/sys/net/ipv6/conf/lo/disable_ipv6
+        mount -t tmpfs -o size=64m,noexec none /dev/shm
+        ulimit -l 8192"""
+    container = f"sudo unshare --net --mount bash -ec '{limits}; {CONTAINER} $0 $@'"
+    clone = Clone()
+    clone.must("sudo .ci/packages build test")  # because the container has no network
+    clone.assert_cluster_on_loopback(f"{container} make demo", "--privileged")
+    output = clone.must(f"{container} make check")
+    assert "this machine lacks the IPv6 address ::1" in output and "test_demo.py" not in output
 
 
 # ---- machines that can run everything ----
@@ -175,6 +204,11 @@ def test_demo_and_tests_pass_with_noexec_on_tmp():
 def test_demo_and_tests_pass_where_pacemaker_is_installed():
     install(CLUSTER_PACKAGES)
     Clone().assert_demo_and_tests_pass()
+
+
+def test_demo_without_namespaces_leaves_a_node_alone():
+    install(CLUSTER_PACKAGES)
+    Clone().assert_arbiter_alone(f"sudo {CONTAINER} make demo", "--privileged")
 
 
 def test_install_leaves_the_files_of_packages_alone():
