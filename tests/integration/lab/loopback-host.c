@@ -41,19 +41,13 @@
 #define MAPPED(path) map_path(path, (char[PATH_MAX]){0})
 
 /* Each host has its own files for the paths that begin like this. */
-static const char *const private_paths[] = {"/dev/log",
-                                            "/dev/shm/qb-",
-                                            "/etc/corosync",
-                                            "/etc/quorate",
-                                            "/etc/systemd",
-                                            "/run/corosync",
-                                            "/run/quorate",
-                                            "/run/systemd",
-                                            "/sys/fs/cgroup",
-                                            "/var/lib/corosync",
-                                            "/var/lib/quorate",
-                                            "/var/log/corosync",
-                                            NULL};
+static const char *const private_paths[] = {"/dev/log",          "/dev/shm/qb-",
+                                            "/etc/corosync",     "/etc/libqb",
+                                            "/etc/quorate",      "/etc/systemd",
+                                            "/run/corosync",     "/run/quorate",
+                                            "/run/systemd",      "/sys/fs/cgroup",
+                                            "/var/lib/corosync", "/var/lib/quorate",
+                                            "/var/log/corosync", NULL};
 
 static const char *setting(const char *name)
 {

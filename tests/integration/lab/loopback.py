@@ -151,11 +151,14 @@ class LoopbackHost(Host):
         return super().run(argv, env=self._environment(env), **options)
 
     def _kill_all(self) -> bool:
-        """Send SIGKILL to this host's programs and their descendants. Returns whether there were any."""
+        """Send SIGKILL to this host's programs and their descendants. Returns whether there were any.
+
+        All are stopped first, so that the device cannot see its core die, and tell the arbiter."""
         pids = processes_below(self.scratch)
-        for pid in pids:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, signal.SIGKILL)
+        for number in (signal.SIGSTOP, signal.SIGKILL):
+            for pid in pids:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, number)
         return bool(pids)
 
     def close(self) -> None:
