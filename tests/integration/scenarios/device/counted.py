@@ -51,6 +51,15 @@ def test_device_restarted_in_ring_change__vote_counts_again(lab, algorithm):
     cluster.wait_quorate([1, 2], not_quorate=[4], deadline_s=20)
 
 
+def _queue_is_full(node):
+    """Whether upstream's corosync holds back its CPG clients. If the queue fills while corosync-cmapctl is asking, the
+    tool gets no answer until the next ring has formed, so its silence means the same."""
+    asked = node.host.run(
+        ["/usr/bin/timeout", "3", "/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]
+    )
+    return asked.status == 124 or "flow_control (u32) = 2" in asked.out
+
+
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_restarted_behind_full_queue__registers_again(lab):
     """The old device's last messages wait behind those of a busy application while the new device starts. Upstream
@@ -65,12 +74,7 @@ def test_device_restarted_behind_full_queue__registers_again(lab):
     wait_cast(node, "yes")
     cluster.partition([1, 2, 3], [4])
     client.talk()
-    wait_for(
-        "the queue to be full",
-        lambda: "flow_control (u32) = 2"
-        in node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]).out,
-        10,
-    )
+    wait_for("the queue to be full", lambda: _queue_is_full(node), 10)
     client.be_quiet()
     assert node.device.stop() == 0, "exit status"
     wait_for("the new ring", lambda: node.watch.update().members == {1, 2, 3}, 20)
