@@ -44,6 +44,8 @@ def _wait_started(arbiter):
 
 def _join_again(site):
     arbiter, nodes = site.arbiter, site.nodes
+    # A node keeps the vote until its lease ends. Before that, the first join would find no node to wait for.
+    wait_for("the nodes to lose the old vote", lambda: all(admin.total_votes(node) == 2 for node in nodes), 60)
     example = {"mycluster n1 n2": " ".join([site.cluster.config.name, *(node.host.name for node in nodes)])}
     codes = CODE.findall(_follow(arbiter, "invite", example))
     for node, code, status in zip(nodes, codes, (WAITING, 0), strict=True):
