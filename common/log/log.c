@@ -154,6 +154,9 @@ static void on_qb_line(int32_t target, struct qb_log_callsite *callsite, struct 
 
     (void)target;
     (void)timestamp;
+    /* The log has no locks, so drop what libqb says in any thread but the main one. */
+    if (gettid() != getpid())
+        return;
     if (callsite->priority < LOG_DEBUG)
         write_limited(&budget, LOGGING_QB, callsite->priority, text);
     else
