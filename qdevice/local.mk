@@ -44,6 +44,7 @@ noinst_LIBRARIES += libqdevice.a
 libqdevice_a_SOURCES = \
 	qdevice/core/core.c \
 	qdevice/core/group.c \
+	qdevice/core/key_reader.c \
 	qdevice/core/ring_barrier.c \
 	qdevice/core/ring_dir.c \
 	qdevice/device.c \

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/param.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -19,6 +20,7 @@
 #include "common/log/log.h"
 #include "common/os/loop_timer.h"
 #include "common/os/qb_listener.h"
+#include "qdevice/core/key_reader.h"
 #include "qdevice/core/ring_barrier.h"
 
 #define RETRY_MS 1000
@@ -41,17 +43,16 @@ struct core {
     cmap_handle_t cmap;
     int cmap_fd; /* -1 unless it is registered in the loop */
     /*
-     * The ring is synchronising: from a nodelist notification until the next quorum notification. The core
-     * serves no cmap request meanwhile, so a read would block the agent, whose vote the ring is waiting for.
-     * Changed keys are therefore read afterwards.
+     * The ring is synchronising: from a nodelist notification until the next quorum notification. Changed
+     * keys are read and passed on afterwards.
      */
     bool in_sync;
     bool reload_under_way;
     bool keys_changed;
+    struct key_reader reader;
     struct loop_timer reread_timer;
 };
 
-static bool core_cmap_deliver(struct core *core);
 static void core_lose(struct core *core, const char *why);
 static void try_to_attach(void *data);
 
@@ -65,15 +66,6 @@ static enum q_err core_fail(struct q_failure *why, const char *call, cs_error_t 
 
 #define RELOAD_KEY "config.totemconfig_reload_in_progress"
 
-static const char *const prefixes_read[] = {"quorum.",
-                                            "system.state_dir",
-                                            "totem.cluster_name",
-                                            "totem.config_version",
-                                            "totem.clear_node_high_bit",
-                                            "nodelist.",
-                                            "logging.",
-                                            "runtime.votequorum.this_node_id",
-                                            "runtime.config.totem."};
 /*
  * Never track all of "quorum.": upstream corosync crashes if anyone tracks quorum.cancel_wait_for_all when it
  * is set (docs/spec/observed.md, "Writes to cmap that crash corosync").
@@ -111,109 +103,6 @@ static const char *core_cmap_conflict(void)
     return found;
 }
 
-/*
- * Converts the error from reading a key. If the key has just been deleted, the result is Q_OK, since a
- * notification will follow. Any other error gives Q_ERR_AGAIN, so that the key is not taken for deleted.
- */
-static enum q_err not_read(cs_error_t result)
-{
-    return result == CS_ERR_NOT_EXIST ? Q_OK : Q_ERR_AGAIN;
-}
-
-static enum q_err add_text(struct core *core, const char *name, struct keys *keys)
-{
-    enum q_err err;
-    char *text;
-    cs_error_t result = cmap_get_string(core->cmap, name, &text);
-
-    if (result != CS_OK)
-        return not_read(result);
-    err = keys_add_text(keys, name, text, strlen(text));
-    free(text);
-    return err;
-}
-
-static enum q_err add_number(struct core *core, const char *name, enum key_type type, struct keys *keys)
-{
-    union {
-        uint8_t u8;
-        uint16_t u16;
-        uint32_t u32;
-        uint64_t u64;
-    } value;
-    size_t size = sizeof(value);
-    uint64_t number;
-    cs_error_t result = cmap_get(core->cmap, name, &value, &size, NULL);
-
-    if (result != CS_OK)
-        return not_read(result);
-    if (type == KEY_U8)
-        number = value.u8;
-    else if (type == KEY_U16)
-        number = value.u16;
-    else if (type == KEY_U32)
-        number = value.u32;
-    else
-        number = value.u64;
-    return keys_add_number(keys, name, type, number);
-}
-
-static enum q_err add_key(struct core *core, const char *name, cmap_value_types_t type, struct keys *keys)
-{
-    switch (type) {
-    case CMAP_VALUETYPE_STRING:
-        return add_text(core, name, keys);
-    case CMAP_VALUETYPE_UINT8:
-        return add_number(core, name, KEY_U8, keys);
-    case CMAP_VALUETYPE_UINT16:
-        return add_number(core, name, KEY_U16, keys);
-    case CMAP_VALUETYPE_UINT32:
-        return add_number(core, name, KEY_U32, keys);
-    case CMAP_VALUETYPE_UINT64:
-        return add_number(core, name, KEY_U64, keys);
-    case CMAP_VALUETYPE_INT8:
-    case CMAP_VALUETYPE_INT16:
-    case CMAP_VALUETYPE_INT32:
-    case CMAP_VALUETYPE_INT64:
-    case CMAP_VALUETYPE_FLOAT:
-    case CMAP_VALUETYPE_DOUBLE:
-    case CMAP_VALUETYPE_BINARY:
-        break;
-    }
-    return keys_add_number(keys, name, KEY_OTHER, 0);
-}
-
-static bool read_prefix(struct core *core, const char *prefix, struct keys *keys)
-{
-    char name[CMAP_KEYNAME_MAXLEN + 1];
-    cmap_iter_handle_t iteration;
-    cmap_value_types_t type;
-    enum q_err err = Q_OK;
-    cs_error_t result = cmap_iter_init(core->cmap, prefix, &iteration);
-
-    if (result != CS_OK)
-        return false;
-    do {
-        result = cmap_iter_next(core->cmap, iteration, name, NULL, &type);
-        if (result == CS_OK)
-            err = add_key(core, name, type, keys);
-    } while (result == CS_OK && err == Q_OK);
-    cmap_iter_finalize(core->cmap, iteration);
-    return err == Q_OK && result == CS_ERR_NO_SECTIONS;
-}
-
-static void on_reread(void *data)
-{
-    (void)core_cmap_deliver(data);
-}
-
-/* Retries a failed read later. A partial read is useless: missing keys would silently get their defaults. */
-static void read_again_later(struct core *core)
-{
-    log_line(LOG_WARNING, "The configuration cannot be read from cmap now: trying again");
-    loop_timer_set_in_ms(&core->reread_timer, REREAD_MS);
-}
-
 /* Our core exits after it has hung for 30 s, or for token + consensus if that is longer. */
 #define CORE_HANG_MS 30000
 #define CORE_HANG_MARGIN_MS 5000
@@ -223,37 +112,59 @@ static void read_again_later(struct core *core)
  * calls to it block. If our watchdog fired first, systemd would restart the device. That would also start the
  * core, which must stay down after a hang.
  */
-static void adapt_watchdog(struct core *core)
+static void adapt_watchdog(const struct keys *keys)
 {
-    uint32_t token_ms, consensus_ms;
+    uint64_t token_ms, consensus_ms;
 
-    if (cmap_get_uint32(core->cmap, "runtime.config.totem.token", &token_ms) == CS_OK &&
-        cmap_get_uint32(core->cmap, "runtime.config.totem.consensus", &consensus_ms) == CS_OK)
-        systemd_watchdog_tolerate(MAX((uint64_t)token_ms + consensus_ms, CORE_HANG_MS) + CORE_HANG_MARGIN_MS);
+    if (keys_number(keys, "runtime.config.totem.token", KEY_U32, &token_ms) &&
+        keys_number(keys, "runtime.config.totem.consensus", KEY_U32, &consensus_ms))
+        systemd_watchdog_tolerate(MAX(token_ms + consensus_ms, CORE_HANG_MS) + CORE_HANG_MARGIN_MS);
+}
+
+static void deliver_keys(struct core *core, const struct keys *keys)
+{
+    core->keys_changed = false;
+    adapt_watchdog(keys);
+    core->config.on_keys(core->config.context, keys);
 }
 
 /*
- * Reads the keys and passes them on, if they have changed and may be read now. Returns false if the read has
- * failed; it is then retried later.
+ * Reads the keys after attaching, and passes them on. Returns false if the read has failed. This read may
+ * block the main loop, because the device has no vote to lose yet.
  */
-static bool core_cmap_deliver(struct core *core)
+static bool deliver_first_keys(struct core *core)
 {
     struct keys keys;
-    bool ok = true;
+    bool is_complete;
 
-    if (!core->keys_changed || core->in_sync || core->reload_under_way || !core->has_cmap)
-        return true;
-    adapt_watchdog(core);
     keys_init(&keys);
-    for (size_t i = 0; i < ARRAY_COUNT(prefixes_read) && ok; i++)
-        ok = read_prefix(core, prefixes_read[i], &keys);
-    core->keys_changed = !ok;
-    if (ok)
-        core->config.on_keys(core->config.context, &keys);
-    else
-        read_again_later(core);
+    is_complete = key_reader_read(core->cmap, &keys);
+    if (is_complete)
+        deliver_keys(core, &keys);
     keys_fini(&keys);
-    return ok;
+    return is_complete;
+}
+
+static void unwatch_cmap(struct core *core)
+{
+    if (core->cmap_fd >= 0)
+        qb_loop_poll_del(core->config.loop, core->cmap_fd);
+    core->cmap_fd = -1;
+}
+
+/*
+ * Starts reading the keys, if they have changed and may be read now. The reader then has the connection to
+ * itself, so further notifications wait until on_keys_read().
+ */
+static void read_changed_keys(void *data)
+{
+    struct core *core = data;
+
+    if (!core->keys_changed || core->in_sync || core->reload_under_way || !core->has_cmap ||
+        core->reader.is_busy)
+        return;
+    unwatch_cmap(core);
+    key_reader_start(&core->reader, core->cmap);
 }
 
 static void on_change(cmap_handle_t handle, cmap_track_handle_t track, int32_t event, const char *name,
@@ -282,8 +193,59 @@ static int32_t on_cmap_readable(int32_t fd, int32_t revents, void *data)
         core_lose(core, "cmap closed the connection");
         return -1;
     }
-    (void)core_cmap_deliver(core);
+    read_changed_keys(core);
     return 0;
+}
+
+static enum q_err watch_cmap(struct core *core, struct q_failure *why)
+{
+    int fd;
+    cs_error_t result = cmap_fd_get(core->cmap, &fd);
+
+    if (result != CS_OK)
+        return core_fail(why, "cmap_fd_get", result);
+    if (qb_loop_poll_add(core->config.loop, QB_LOOP_LOW, fd, POLLIN, core, on_cmap_readable) != 0)
+        return core_fail(why, "qb_loop_poll_add", CS_ERR_LIBRARY);
+    core->cmap_fd = fd;
+    return Q_OK;
+}
+
+/* Passes on the reader's keys. If a ring has begun to synchronise meanwhile, on_quorum() reads them again. */
+static int32_t on_keys_read(int32_t fd, int32_t revents, void *data)
+{
+    struct core *core = data;
+    struct q_failure why;
+    struct keys keys;
+
+    (void)fd;
+    (void)revents;
+    if (!core->reader.is_busy) /* the device has detached since the loop queued this call */
+        return 0;
+    if (!key_reader_finish(&core->reader, &keys)) {
+        log_line(LOG_WARNING, "The configuration cannot be read from cmap now: trying again");
+        loop_timer_set_in_ms(&core->reread_timer, REREAD_MS);
+    } else if (!core->in_sync) {
+        deliver_keys(core, &keys);
+    }
+    keys_fini(&keys);
+    if (watch_cmap(core, &why) != Q_OK)
+        core_lose(core, why.text);
+    return 0;
+}
+
+/* Prepares the reader. Returns false on failure, with errno set. */
+static bool open_reader(struct core *core)
+{
+    int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+
+    if (fd < 0)
+        return false;
+    if (qb_loop_poll_add(core->config.loop, QB_LOOP_MED, fd, POLLIN, core, on_keys_read) != 0) {
+        close(fd);
+        return false;
+    }
+    core->reader.done_fd = fd;
+    return true;
 }
 
 static enum q_err track(struct core *core, struct q_failure *why)
@@ -313,23 +275,19 @@ static enum q_err core_cmap_attach(struct core *core, struct q_failure *why)
         err = track(core, why);
     if (err != Q_OK)
         return err;
-    result = cmap_fd_get(core->cmap, &core->cmap_fd);
-    if (result != CS_OK)
-        return core_fail(why, "cmap_fd_get", result);
-    if (qb_loop_poll_add(core->config.loop, QB_LOOP_LOW, core->cmap_fd, POLLIN, core, on_cmap_readable) !=
-        0) {
-        core->cmap_fd = -1;
-        return core_fail(why, "qb_loop_poll_add", CS_ERR_LIBRARY);
-    }
-    return Q_OK;
+    return watch_cmap(core, why);
 }
 
 static void core_cmap_detach(struct core *core)
 {
     loop_timer_set(&core->reread_timer, LOOP_TIMER_NEVER);
-    if (core->cmap_fd >= 0)
-        qb_loop_poll_del(core->config.loop, core->cmap_fd);
-    core->cmap_fd = -1;
+    if (core->reader.is_busy) {
+        struct keys keys;
+
+        (void)key_reader_finish(&core->reader, &keys);
+        keys_fini(&keys);
+    }
+    unwatch_cmap(core);
     if (core->has_cmap)
         cmap_finalize(core->cmap);
     core->has_cmap = false;
@@ -392,7 +350,7 @@ static void on_quorum(votequorum_handle_t handle, uint64_t context, uint32_t quo
     core->config.on_event(
         core->config.context,
         &(struct agent_event){.type = AGENT_EV_CORE_QUORUM, .u.quorum = {quorate != 0, list, kept}});
-    core_cmap_deliver(core);
+    read_changed_keys(core);
 }
 
 static void on_expected_votes(votequorum_handle_t handle, uint64_t context, uint32_t expected_votes)
@@ -579,8 +537,9 @@ static void core_votequorum_detach(struct core *core, bool unregister)
 
 static void detach(struct core *core, bool unregister)
 {
-    core_cmap_detach(core);
+    /* Unregister first, because the reader may be waiting for a ring that waits for the device. */
     core_votequorum_detach(core, unregister);
+    core_cmap_detach(core);
     core->attached = false;
     core->in_sync = false;
 }
@@ -635,12 +594,11 @@ static void try_to_attach(void *data)
     log_line(LOG_NOTICE, "Connected to corosync");
     condition_clear(CONDITION_COROSYNC_CONNECTION);
     condition_clear(CONDITION_NOT_REGISTERED);
-    core->keys_changed = true;
     /*
      * If the configuration cannot be read, detach and start over. An agent without a configuration would miss
      * votequorum's report of the ring, and only a new attach repeats that report.
      */
-    if (!core_cmap_deliver(core))
+    if (!deliver_first_keys(core))
         core_lose(core, "cmap cannot be read");
 }
 
@@ -669,7 +627,8 @@ enum q_err core_new(const struct core_params *config, struct core **out)
     core->process_fd = -1;
     core->cmap_fd = -1;
     if (loop_timer_open(&core->retry_timer, config->loop, QB_LOOP_MED, try_to_attach, core) != Q_OK ||
-        loop_timer_open(&core->reread_timer, config->loop, QB_LOOP_LOW, on_reread, core) != Q_OK) {
+        loop_timer_open(&core->reread_timer, config->loop, QB_LOOP_LOW, read_changed_keys, core) != Q_OK ||
+        !open_reader(core)) {
         loop_timer_close(&core->retry_timer);
         loop_timer_close(&core->reread_timer);
         free(core);
@@ -687,6 +646,8 @@ void core_free(struct core *core, bool unregister)
     if (core == NULL)
         return;
     detach(core, unregister);
+    qb_loop_poll_del(core->config.loop, core->reader.done_fd);
+    close(core->reader.done_fd);
     loop_timer_close(&core->retry_timer);
     loop_timer_close(&core->reread_timer);
     free(core);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A set of configuration keys with typed values, as read from cmap in one go. Pure; filled by core.c and by
- * tests, read by device_config.c. Keys keep the order in which they were added (cmap's own order, which is
- * that of the node list).
+ * A set of configuration keys with typed values, as read from cmap in one go. Pure; filled by key_reader.c
+ * and by tests, read by device_config.c. Keys keep the order in which they were added (cmap's own order,
+ * which is that of the node list).
  */
 #ifndef QUORATE_QDEVICE_LOGIC_CONFIG_KEYS_H
 #define QUORATE_QDEVICE_LOGIC_CONFIG_KEYS_H

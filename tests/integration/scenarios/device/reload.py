@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from lab.our_device import check_no_overlap, our_cluster, reload, split, status, wait_cast
+from lab.our_device import check_no_overlap, leases_ended, our_cluster, reload, split, status, wait_cast
 from lab.wait import now_ns, pause_ms, wait_for
 
 from .. import ANY_CORE
@@ -203,6 +203,64 @@ def test_device_reload_host__vote_is_withdrawn_before_reconnecting(lab):
     cluster.heal()
     cluster.wait_all()
     check_no_overlap(lab)
+
+
+def _begin_slow_read(cluster, node):
+    """Reload with config_version 7, and make the device take about two seconds to read that. Returns strace, which
+    delays the sendto() with which libqb announces each request."""
+    delay = ["--trace=sendto", "--inject=sendto:delay_enter=10ms"]
+    tracer = node.host.start(["/usr/bin/strace", "-f", *delay, "-p", node.device.pid])
+    wait_for("strace to attach", lambda: "attached" in tracer.text(), 20)
+    cluster.config.totem["config_version"] = 7
+    reload(cluster, node.id)
+    wait_for("the device's requests", lambda: tracer.text().count("sendto(") > 20, 20)
+    return tracer
+
+
+def _wait_version(lab, cluster, node, version):
+    def shown():
+        return lab.the_arbiter.listing(cluster.config.name, "-v").get(node.id, {}).get("Configuration version")
+
+    wait_for(f"version {version} at the arbiter", lambda: shown() == str(version), 30)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("nodes", [pytest.param(2, marks=pytest.mark.ci), 4])
+def test_device_reading_in_ring_change__keeps_the_vote(lab, nodes):
+    """A ring forms while the device is reading a reloaded configuration. Upstream corosync holds the read back until
+    the device has voted. The node depends on that vote and keeps quorum, and the reload takes effect."""
+    _, cluster = our_cluster(lab, nodes=nodes)
+    node, ids = cluster.nodes[1], list(cluster.nodes)
+    holders, others = ids[: nodes // 2], ids[nodes // 2 :]
+    cluster.partition(holders, others)
+    cluster.wait_quorate(holders, not_quorate=others)
+    start, ring = now_ns(), node.watch.update().ring
+    _begin_slow_read(cluster, node)
+    node.host.run(["/usr/sbin/corosync-cmapctl", "-s", "runtime.force_gather", "str", "yes"], ok=True)
+    wait_for("a new ring", lambda: node.watch.update().ring != ring, 20)
+    _wait_version(lab, cluster, node, 7)
+    cluster.check_quorate_since(holders, start)
+    assert leases_ended(node) == 0, "leases that have expired"
+
+
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("event", ["reload", "core_crash"])
+def test_device_reading_is_overtaken__newest_configuration_takes_effect(lab, event):
+    """While the device is reading one configuration, corosync reloads the next, or crashes and starts with it."""
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    tracer = _begin_slow_read(cluster, node)
+    cluster.config.totem["config_version"] = 8
+    if event == "reload":
+        reload(cluster, 1)
+    else:
+        node.kill_corosync()
+        reload(cluster, 2)
+        node.start_corosync()
+    tracer.stop()
+    _wait_version(lab, cluster, node, 8)
+    wait_cast(node, "yes")
+    assert node.device.stop() == 0, "exit status"
 
 
 def _under_load(lab, arbiter, groups, changes, config):
