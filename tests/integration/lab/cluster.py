@@ -530,6 +530,10 @@ class Lab:
         """A cluster with `ClusterConfig(**options)`, started; waits until all are quorate and connected to the
         arbiter."""
         options["net"] = self.net_options | options.get("net", {})
+        if self.core_flavour == "upstream" and options.get("transport", "knet") == "knet":
+            # A cut can spoil libknet's measurement of the MTU, and upstream's core then takes a minute or more to
+            # rejoin (docs/spec/observed.md). With a fixed MTU, there is no measurement.
+            options["totem"] = {"knet_mtu": 1500} | options.get("totem", {})
         cluster = Cluster(self, ClusterConfig(**options))
         self.clusters.append(cluster)
         if start:

@@ -119,7 +119,7 @@ def test_doctor_shared_networks__reports_two_links_on_one_interface(lab):
 def test_doctor_large_packets__reports_an_mtu_that_the_network_cannot_carry(lab):
     """The nodes' interfaces take larger packets than the network between them."""
     lab.arbiter()
-    cluster = lab.cluster(start=False)
+    cluster = lab.cluster(start=False, totem={"knet_mtu": 0})  # libknet has to measure the path
     lab.wires.narrow("lan", ["n1"], ["n2"])
     cluster.start()
     cluster.wait_all()
