@@ -92,6 +92,8 @@ def test_last_node__packages_and_units_do_not_harm_a_lone_node(make_machines):
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     last, other = nodes
     reboot(machines.values())
+    for node in nodes:
+        node.wait_says("corosync-quorumtool -s", "Quorate: +Yes")
     for machine in machines.values():
         machine.must(f"apt-get install -y {ARBITER if machine is arbiter else DEVICE}")
     allow_ssh(machines.values())

@@ -39,7 +39,7 @@ def publish(directory, packages):
 
 @pytest.fixture
 def machines(make_machines, tmp_path, monkeypatch):
-    """They are booted. Debian's mirror is out of reach, so its sources are set aside."""
+    """They are booted, and the nodes have quorum. Debian's mirror is out of reach, so its sources are set aside."""
     need("apt-ftparchive", "apt-utils")
     made = make_machines(debian_trees())
     call("ip", "address", "add", f"{ADDRESS}/24", "dev", "br0")
@@ -48,6 +48,8 @@ def machines(make_machines, tmp_path, monkeypatch):
     call("gpg", "--batch", "--passphrase=", "--quick-generate-key", "Throwaway", "ed25519", "sign")
     publish(tmp_path, PACKAGES)
     reboot(made.values())
+    for name in NODES:
+        made[name].wait_says("corosync-quorumtool -s", "Quorate: +Yes")
     for machine in made.values():
         machine.must("mv /etc/apt/sources.list .; cp -a /var/lib/apt/lists .")
     handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=tmp_path / "apt")
