@@ -34,6 +34,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/rules/durable.c \
 	qnetd/logic/rules/extended.c \
 	qnetd/logic/rules/grace.c \
+	qnetd/logic/rules/incumbent.c \
 	qnetd/logic/rules/record.c \
 	qnetd/logic/rules/stale.c \
 	qnetd/logic/rules/view.c

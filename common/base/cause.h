@@ -59,6 +59,7 @@ enum cause_rule {
     RULE_NO_RIVAL,       /* no other partition reports */
     RULE_RAN_LAST,       /* the other side is stale */
     RULE_HELD_BEFORE,    /* the winner had the vote already */
+    RULE_INCUMBENT,      /* under lms: the winner has the vote and works, so a better rank does not count */
     RULE_SCORE,          /* the winner has the best score of connected nodes and heuristics */
     RULE_MORE_CONNECTED, /* the winner has more nodes connected to the arbiter */
     RULE_SERVICES,       /* the winner's services weigh more */

@@ -80,6 +80,8 @@ struct member_vote {
     uint64_t withdrawing_until_ms;
     /* The node has reported quorum after it had confirmed a NACK for this ring. */
     bool relapsed;
+    /* A node with an ACK that still reports no quorum at this time does not use the vote (incumbent.c). */
+    uint64_t quorum_due_ms;
     /* The node is owed a new verdict, because it has reported a membership or has relapsed. */
     bool is_due;
     /* The vote in the latest message of any type, for status. Initially WIRE_VOTE_UNDEFINED. */

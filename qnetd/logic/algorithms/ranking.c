@@ -45,6 +45,25 @@ static bool has_last_holder(const struct view *view)
 }
 
 /*
+ * Returns whether the vote must stay among the partitions that have it, because one of them works.
+ *
+ * That never holds while the node lists differ. A ring of all the nodes in its own list is quorate without
+ * the vote. If a node that was removed from that list kept the vote, both would be quorate for good.
+ */
+static bool incumbent_keeps_vote(const struct view *view)
+{
+    if (!algorithm_table[view->algorithm].keeps_incumbent || view->config_disputed)
+        return false;
+    for (size_t i = 0; i < view->partition_count; i++) {
+        const struct view_partition *partition = &view->partitions[i];
+
+        if (partition->has_vote && partition->works && partition->fail == 0 && !partition->disputed)
+            return true;
+    }
+    return false;
+}
+
+/*
  * Returns whether service weights may break a tie. They may only with the tie-breaker "lowest", which is the
  * default: any other value is an administrator's choice of a side. Every reporting node must also have a
  * weight, since a node without one may be running anything.
@@ -75,6 +94,8 @@ static int64_t key(const struct view *view, const struct view_partition *partiti
         if (partition->resumes)
             return 2;
         return view->recovering && partition->incumbent ? 1 : 0;
+    case RANKING_INCUMBENT:
+        return partition->has_vote && incumbent_keeps_vote(view) ? 1 : 0;
     case RANKING_ARRIVAL:
         return partition->defers && has_last_holder(view) ? 0 : 1;
     case RANKING_SCORE:
@@ -112,8 +133,9 @@ static enum ranking_criterion first_difference(const struct view *view, const st
 
 /*
  * Chooses the criterion to name as the reason for a win. Normally that is the first in which the partitions
- * differ, with two exceptions:
+ * differ, with three exceptions:
  *  - A rival counts as just arrived for only a few seconds, so a lasting reason is preferred.
+ *  - Every winner becomes the incumbent. That is named only if the winner would otherwise lose.
  *  - The winner of a tie becomes the active partition, and its rival becomes stale. Those are results of the
  *    win, so the criterion that broke the tie is preferred.
  */
@@ -124,7 +146,8 @@ static enum ranking_criterion deciding_criterion(const struct view *view, const 
     enum ranking_criterion lasting = first_difference(view, winner, rival, RANKING_SCORE);
     enum ranking_criterion tie = first_difference(view, winner, rival, RANKING_WEIGHT);
 
-    if (first == RANKING_ARRIVAL && key(view, winner, lasting) > key(view, rival, lasting))
+    if ((first == RANKING_INCUMBENT || first == RANKING_ARRIVAL) &&
+        key(view, winner, lasting) > key(view, rival, lasting))
         first = lasting;
     if (first == RANKING_NOT_REFUSED && lasting < RANKING_KEEP_ACTIVE)
         return first; /* the partitions also differ in score or size, so this was no tie */
@@ -205,6 +228,9 @@ void ranking_text(const struct view *view, const struct ranking_result *result, 
                  winner->resumes || rival->excluded ? "still holds the vote"
                                                     : "held the vote before the restart");
         return;
+    case RANKING_INCUMBENT:
+        snprintf(text, size, "has the vote and works");
+        return;
     case RANKING_ARRIVAL:
         snprintf(text, size, "the rival has only just connected");
         return;
@@ -246,6 +272,8 @@ enum cause_rule ranking_rule(const struct view *view, const struct ranking_resul
     case RANKING_ARRIVAL:
     case RANKING_KEEP_ACTIVE:
         return RULE_HELD_BEFORE;
+    case RANKING_INCUMBENT:
+        return RULE_INCUMBENT;
     case RANKING_SCORE:
         return RULE_SCORE;
     case RANKING_REPORTING:

@@ -6,14 +6,16 @@
  *   2. Its claim to the vote. In descending order: it is still casting the vote while a node reconnects
  *      (arrival.c); it held the vote before an outage, and not all former holders are back; it has no claim;
  *      an absent node's extended lease excludes it (extended.c).
- *   3. It has not only just connected, if some partition held the vote last (arrival.c).
- *   4. Score: reporting nodes, plus those whose heuristics pass, minus those whose heuristics fail.
- *   5. The number of reporting nodes.
- *   6. It is the active partition, if keep-active-partition is on.
- *   7. It is not stale, if the tie-breaker is "lowest".
- *   8. The weight of its services, if the tie-breaker is "lowest" and every reporting node has a weight.
- *   9. The tie-breaker.
- *  10. The lowest reporting node ID, if the tie-breaker names a node in neither.
+ *   3. Under lms, it has the vote, if a partition that has the vote still works (incumbent.c). If that
+ *      partition has split, the later criteria choose among its parts.
+ *   4. It has not only just connected, if some partition held the vote last (arrival.c).
+ *   5. Score: reporting nodes, plus those whose heuristics pass, minus those whose heuristics fail.
+ *   6. The number of reporting nodes.
+ *   7. It is the active partition, if keep-active-partition is on.
+ *   8. It is not stale, if the tie-breaker is "lowest".
+ *   9. The weight of its services, if the tie-breaker is "lowest" and every reporting node has a weight.
+ *  10. The tie-breaker.
+ *  11. The lowest reporting node ID, if the tie-breaker names a node in neither.
  *
  * Two disjoint partitions therefore never compare equal.
  */
@@ -25,6 +27,7 @@
 enum ranking_criterion {
     RANKING_NOT_REFUSED,
     RANKING_RECOVERY,
+    RANKING_INCUMBENT,
     RANKING_ARRIVAL,
     RANKING_SCORE,
     RANKING_REPORTING,

@@ -17,9 +17,10 @@ const struct algorithm algorithm_table[WIRE_ALGORITHM_COUNT] = {
                                 .pushes_votes = true},
     [WIRE_ALGORITHM_2NODELMS] = {.decide = lms_decide,
                                  .two_nodes_only = true,
+                                 .keeps_incumbent = true,
                                  .asks_again = true,
                                  .votes_after_shutdown = true},
-    [WIRE_ALGORITHM_LMS] = {.decide = lms_decide, .votes_on_quorum = true},
+    [WIRE_ALGORITHM_LMS] = {.decide = lms_decide, .keeps_incumbent = true, .votes_on_quorum = true},
 };
 
 bool view_is_disputed(const struct view *view)

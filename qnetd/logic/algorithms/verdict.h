@@ -37,6 +37,10 @@ struct view_partition {
     uint32_t highest_reporting;
     /* The partition shares a node with the partition that was last granted the vote. */
     bool incumbent;
+    /* The partition is the incumbent, or claims to be while the arbiter knows of none (incumbent.c). */
+    bool has_vote;
+    /* A node of the partition reaches the arbiter, and would be quorate with the vote (incumbent.c). */
+    bool works;
     /* Another partition, whose ring is not older, lists some of the same nodes. */
     bool disputed;
     /* The partition is still casting the vote while one of its nodes reconnects (arrival.c). */
@@ -123,10 +127,11 @@ struct algorithm {
     void (*decide)(const struct view *view, struct verdict *verdict);
     /* A client takes part only after it has sent its node list, and only listed nodes count. */
     bool needs_config;
-    bool two_nodes_only; /* the node list must have exactly two nodes */
-    bool single_vote;    /* the device has one vote, instead of N - 1 for N nodes */
-    bool keeps_active;   /* keep_active_partition_tie_breaker is honoured */
-    bool pushes_votes;   /* clients act on VOTE_INFO only; ASK_FOR_VOTE is refused */
+    bool two_nodes_only;  /* the node list must have exactly two nodes */
+    bool single_vote;     /* the device has one vote, instead of N - 1 for N nodes */
+    bool keeps_active;    /* keep_active_partition_tie_breaker is honoured */
+    bool keeps_incumbent; /* a partition that has the vote and works keeps it against larger ones */
+    bool pushes_votes;    /* clients act on VOTE_INFO only; ASK_FOR_VOTE is refused */
     /* Before there is a verdict, ASK_FOR_VOTE is answered with ASK_LATER instead of WAIT_FOR_REPLY. */
     bool asks_again;
     /* The reply to a quorum list carries the vote, although that list changes nothing. */

@@ -44,6 +44,7 @@
 #include "qnetd/logic/rules/durable.h"
 #include "qnetd/logic/rules/extended.h"
 #include "qnetd/logic/rules/grace.h"
+#include "qnetd/logic/rules/incumbent.h"
 #include "qnetd/logic/rules/record.h"
 #include "qnetd/logic/rules/stale.h"
 #include "qnetd/logic/rules/view.h"
@@ -139,6 +140,7 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
 {
     uint64_t at = arrival_deadline_ms(cluster, a->now_ms);
 
+    at = MIN(at, incumbent_deadline_ms(cluster, a->now_ms));
     at = MIN(at, extended_deadline_ms(cluster, a->now_ms));
     at = MIN(at, durable_deadline_ms(cluster, a->now_ms));
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -219,6 +221,7 @@ static void send_acks(struct arbiter *a, struct cluster *cluster)
         if (!member_awaits_ack(cluster, m))
             continue;
         extended_on_grant(a, cluster, m);
+        incumbent_expect_quorum(m, a->now_ms);
         send_verdict(a, cluster, m, WIRE_VOTE_ACK);
         changed = true;
     }
@@ -616,6 +619,11 @@ void delivery_on_confirmation(struct arbiter *a, struct session *session, uint32
 
 void delivery_on_inquorate(struct arbiter *a, struct session *session)
 {
+    struct deadline *deadline = &session->cluster->deadline;
+    uint64_t at_ms = incumbent_deadline_ms(session->cluster, a->now_ms);
+
+    if (at_ms != ARBITER_NEVER && (deadline->index == 0 || at_ms < deadline->at_ms))
+        deadline_set(&a->deadlines, deadline, at_ms);
     if (!session->member->vote.withdrawing)
         return;
     end_of_vote(session->member);

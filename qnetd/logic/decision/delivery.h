@@ -20,7 +20,10 @@ void delivery_on_confirmation(struct arbiter *a, struct session *session, uint32
 /* Logs advice if a member that has just lost quorum was waiting for another grant to expire. */
 void delivery_advise_on_timeouts(struct arbiter *a, struct session *session);
 
-/* Handles a member that reports that it is not quorate. If it was withdrawing its vote, that is now done. */
+/*
+ * Handles a member that reports that it is not quorate. If it was withdrawing its vote, that is now done. If
+ * it is a winner, the cluster may have to be decided again when its quorum is overdue (incumbent.c).
+ */
 void delivery_on_inquorate(struct arbiter *a, struct session *session);
 
 /*

@@ -23,6 +23,7 @@
 #include "qnetd/logic/protocol/confirm_off.h"
 #include "qnetd/logic/rules/extended.h"
 #include "qnetd/logic/rules/grace.h"
+#include "qnetd/logic/rules/incumbent.h"
 #include "qnetd/logic/rules/view.h"
 
 static bool has_current_verdict(const struct member *member)
@@ -267,8 +268,10 @@ static void on_quorum(struct arbiter *a, struct session *session, const struct w
 
     member->reported.has_quorum = true;
     member->reported.quorate = message->u.node_list.quorate;
-    if (was_quorate && !member->reported.quorate)
+    if (was_quorate && !member->reported.quorate) {
+        incumbent_expect_quorum(member, a->now_ms);
         delivery_advise_on_timeouts(a, session);
+    }
     if (!member->reported.quorate)
         delivery_on_inquorate(a, session);
     else if (told_nack && !member->vote.withdrawing)

@@ -301,6 +301,8 @@ static void add_side(const struct trial *trial, enum side side, struct arbiter_i
     if (partition.reporting == 0)
         return;
     partition.members = input->members[n].set;
+    partition.has_vote = partition.incumbent;
+    partition.works = !is_upstream_arbiter(trial); /* upstream gives a working incumbent no advantage */
     input->partitions[n] = partition;
     input->sides[n] = side;
     input->view.partition_count++;

@@ -99,6 +99,9 @@ static const char *clause_of_rule(enum cause_rule rule, uint32_t count)
         return is_one ? "it ran last" : "they ran last";
     case RULE_HELD_BEFORE:
         return is_one ? "it had the vote before" : "they had the vote before";
+    case RULE_INCUMBENT:
+        return is_one ? "it already had the vote, and keeps it under lms"
+                      : "they already had the vote, and keep it under lms";
     case RULE_SCORE:
         return is_one ? "it scores higher in connected nodes and heuristics"
                       : "they score higher in connected nodes and heuristics";
@@ -341,6 +344,7 @@ static const char *explain_refusal(enum cause_rule rule)
     case RULE_RAN_LAST:
         return "The cluster was split, and the other side had run last.";
     case RULE_HELD_BEFORE:
+    case RULE_INCUMBENT:
         return "The cluster was split, and the other side already had the vote.";
     case RULE_MORE_CONNECTED:
         return "The cluster was split, and the other side had more connected nodes.";

@@ -78,6 +78,8 @@ static void fill(const struct split *split, uint32_t group, struct view_partitio
     to->ring.node_id = group + 1;
     to->disputed = split->disputed;
     to->incumbent = (split_group(split, group) & split->granted) != 0;
+    to->has_vote = to->incumbent;
+    to->works = !split->lacks_quorum;
     to->lowest_reporting = UINT32_MAX;
     for (uint32_t i = 0; i < split->node_count; i++) {
         if (split->group_of[i] != group)

@@ -21,6 +21,7 @@ struct split {
     bool keep_active_partition;
     bool disputed; /* marks every partition as disputed */
     bool recovering;
+    bool lacks_quorum; /* no group would be quorate with the vote */
     uint32_t node_count;
     uint32_t ids[SPLIT_NODES_MAX]; /* in any order; split_init() sets 1, 2, ... */
     uint32_t group_count;

@@ -82,14 +82,15 @@ TEST(other_partition_waits_until_the_vote_of_a_silent_holder_expires)
 /*
  * Defect U7: when one holder disconnects, upstream gives the other side the vote while node 2 still has it.
  */
-TEST(lms_revokes_before_granting_when_a_holder_disconnects)
+TEST(lms_grants_no_second_vote_when_a_holder_disconnects)
 {
     split_evenly(LMS, U);
-    assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
-    assert_int_equal(driver_grant(&d, 3), GRANT_NONE);
+    assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "");
     assert_string_equal(driver_quorum(&d, 3, "3,4", false), "3<NODE_LIST_REPLY NACK 3.12");
-    assert_int_equal(driver_grant(&d, 2), GRANT_HELD); /* the NACK is not confirmed yet */
-    assert_non_null(strstr(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12"));
+    assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
+    assert_int_equal(driver_grant(&d, 3), GRANT_NONE);
+    assert_string_equal(driver_disconnect(&d, 2, ARBITER_GONE_CLOSE_NOTIFY),
+                        "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12");
 }
 
 /* Defect U7: when the holder's heuristics fail, upstream gives the other side the vote before revoking it. */

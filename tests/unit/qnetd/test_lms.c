@@ -22,6 +22,7 @@ struct group {
     int score;
     int size;
     bool held;
+    bool fails;      /* a reporting node's heuristics fail */
     uint32_t lowest; /* the lowest ID among the reporting nodes */
     uint32_t highest;
     bool named; /* contains the tie-breaker's node */
@@ -40,6 +41,7 @@ static struct group look_at(const struct split *split, uint32_t index)
         if ((split->reporting >> i & 1) == 0)
             continue;
         group.size++;
+        group.fails = group.fails || split->heuristics[i] == WIRE_HEURISTICS_FAIL;
         group.score += split->heuristics[i] == WIRE_HEURISTICS_PASS   ? 2
                        : split->heuristics[i] == WIRE_HEURISTICS_FAIL ? 0
                                                                       : 1;
@@ -49,13 +51,35 @@ static struct group look_at(const struct split *split, uint32_t index)
     return group;
 }
 
-enum step { STEP_RECOVERY, STEP_SCORE, STEP_SIZE, STEP_HELD, STEP_TIE, STEP_LOWEST, STEP_COUNT };
+static bool has_working_holder(const struct split *split)
+{
+    for (uint32_t i = 0; i < split->group_count; i++) {
+        struct group group = look_at(split, i);
+
+        if (group.held && group.size > 0 && !group.fails && !split->lacks_quorum && !split->disputed)
+            return true;
+    }
+    return false;
+}
+
+enum step {
+    STEP_RECOVERY,
+    STEP_INCUMBENT,
+    STEP_SCORE,
+    STEP_SIZE,
+    STEP_HELD,
+    STEP_TIE,
+    STEP_LOWEST,
+    STEP_COUNT
+};
 
 static int64_t value(const struct split *split, const struct group *group, enum step step)
 {
     switch (step) {
     case STEP_RECOVERY:
         return split->recovering && group->held;
+    case STEP_INCUMBENT:
+        return group->held && has_working_holder(split);
     case STEP_SCORE:
         return group->score;
     case STEP_SIZE:
@@ -173,6 +197,17 @@ TEST(winner_of_every_split_after_an_arbiter_restart_matches_the_lms_rules)
     }
 }
 
+TEST(holder_without_quorum_is_ranked_like_any_other_partition)
+{
+    struct split split;
+
+    for (uint32_t nodes = 1; nodes <= 4; nodes++) {
+        split_init(&split, LMS, nodes);
+        split.lacks_quorum = true;
+        split_each(&split, check_histories);
+    }
+}
+
 /* Covers defect U15 of docs/spec/defects.md. */
 TEST(only_a_strict_majority_wins_when_memberships_conflict)
 {
@@ -214,11 +249,13 @@ TEST(partitions_are_ranked_by_score_then_size_then_tie_breaker)
 {
     static const struct line lines[] = {
         {"U", WIRE_TIE_BREAKER_LOWEST, 0, 1}, /* one group: ACK everyone */
-        {"FFF", WIRE_TIE_BREAKER_NODE_ID, 99, 7},   {"DDU", WIRE_TIE_BREAKER_LOWEST, 0, 7},
-        {"*U|U", WIRE_TIE_BREAKER_HIGHEST, 0, 1},  /* the holder beats an equal rival */
-        {"*U|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 6}, /* but not a stronger one */
-        {"U|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6},   /* the highest score wins */
-        {"P|FF", WIRE_TIE_BREAKER_HIGHEST, 0, 1},   {"P|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6}, /* then size */
+        {"FFF", WIRE_TIE_BREAKER_NODE_ID, 99, 7},    {"DDU", WIRE_TIE_BREAKER_LOWEST, 0, 7},
+        {"*U|U", WIRE_TIE_BREAKER_HIGHEST, 0, 1},    /* the holder beats an equal rival */
+        {"*U|PP", WIRE_TIE_BREAKER_HIGHEST, 0, 1},   /* and a stronger one */
+        {"*PF|UUU", WIRE_TIE_BREAKER_LOWEST, 0, 28}, /* unless one of its heuristics fails */
+        {"*P|*PPF", WIRE_TIE_BREAKER_LOWEST, 0, 14}, /* the holder's own parts are ranked by score */
+        {"U|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6},     /* the highest score wins */
+        {"P|FF", WIRE_TIE_BREAKER_HIGHEST, 0, 1},    {"P|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6}, /* then size */
         {"UU|UU", WIRE_TIE_BREAKER_LOWEST, 0, 3}, /* then the tie-breaker */
         {"UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 12},
     };

@@ -33,6 +33,7 @@ static struct ranking_result best_of(const char *text, enum wire_tie_breaker_mod
     split_parse(&split, WIRE_ALGORITHM_LMS, text);
     split.tie_breaker = (struct wire_tie_breaker){mode, node};
     split.keep_active_partition = keep;
+    split.lacks_quorum = !keep; /* otherwise a previous winner is preferred even without that option */
     split_to_view(&split, &view);
     return ranking_best(&view.view, anybody);
 }
@@ -48,10 +49,11 @@ TEST(each_criterion_applies_only_when_all_earlier_ones_tie)
         enum ranking_criterion by;
     } cases[] = {
         {"U|PP", WIRE_TIE_BREAKER_LOWEST, 0, false, 1, RANKING_SCORE},
-        /* The larger partition beats the previous winner. */
-        {"*U|UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 1, RANKING_SCORE},
+        {"*U|UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 0, RANKING_INCUMBENT},
+        {"*F|UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 1, RANKING_SCORE},
+        {"*UU|U", WIRE_TIE_BREAKER_LOWEST, 0, true, 0, RANKING_SCORE}, /* it would win anyway */
         {"P|UU", WIRE_TIE_BREAKER_LOWEST, 0, false, 1, RANKING_REPORTING},
-        {"*P|UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 1, RANKING_REPORTING},
+        {"*P|*UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 1, RANKING_REPORTING},
         {"U|*U", WIRE_TIE_BREAKER_LOWEST, 0, true, 1, RANKING_KEEP_ACTIVE},
         {"U|*U", WIRE_TIE_BREAKER_LOWEST, 0, false, 0, RANKING_TIE_BREAKER},
         /* If both partitions contain previous winners, the tie-breaker decides. */
@@ -179,6 +181,7 @@ TEST(ranking_text_names_the_deciding_criterion)
          "score 4 against 2 (reporting + heuristics pass - fail)"},
         {"FF|FD", WIRE_ALGORITHM_FFSPLIT, WIRE_TIE_BREAKER_LOWEST, 0, false, "2 against 1 nodes reporting"},
         {"U|*U", WIRE_ALGORITHM_LMS, WIRE_TIE_BREAKER_LOWEST, 0, true, "keep active partition"},
+        {"UU|*U", WIRE_ALGORITHM_LMS, WIRE_TIE_BREAKER_LOWEST, 0, true, "has the vote and works"},
         {"DU|DU", WIRE_ALGORITHM_FFSPLIT, WIRE_TIE_BREAKER_LOWEST, 0, false, "tie-breaker lowest=1"},
         {"DU|UD", WIRE_ALGORITHM_FFSPLIT, WIRE_TIE_BREAKER_HIGHEST, 0, false, "tie-breaker highest=4"},
         {"DU|DU", WIRE_ALGORITHM_LMS, WIRE_TIE_BREAKER_LOWEST, 0, false, "tie-breaker lowest=2"},
