@@ -45,7 +45,7 @@ const char *const cause_rule_names[RULE_OTHER] = {
     [RULE_LOWEST_ID] = "lowest_id",   [RULE_HIGHEST_ID] = "highest_id",
     [RULE_NAMED_NODE] = "named_node", [RULE_DISPUTED] = "disputed",
     [RULE_NO_HALF] = "no_half",       [RULE_PROMISED] = "promised",
-    [RULE_INCUMBENT] = "incumbent",
+    [RULE_INCUMBENT] = "incumbent",   [RULE_SEVERAL] = "several",
 };
 
 const char *const cause_decided_names[DECIDED_OTHER] = {

@@ -67,6 +67,7 @@ enum cause_rule {
     RULE_LOWEST_ID,      /* tie-breaker: the winner has the lowest node ID */
     RULE_HIGHEST_ID,     /* tie-breaker: the winner has the highest node ID */
     RULE_NAMED_NODE,     /* tie-breaker: the winner has the node that tie_breaker names */
+    RULE_SEVERAL,        /* no single rule is true of all the losers */
     RULE_DISPUTED,       /* nobody wins: the nodes disagree about the membership */
     RULE_NO_HALF,        /* nobody wins: every partition is too small */
     RULE_PROMISED,       /* nobody wins: the vote is promised to an absent node */

@@ -6,6 +6,7 @@
  * sections 6, 7.3; docs/spec/defects.md U7, U9 to U12.)
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "qnetd/logic/algorithms/ranking.h"
 #include "qnetd/logic/algorithms/verdict.h"
@@ -29,10 +30,22 @@ static bool majority(const struct view *view, const struct view_partition *parti
     return 2 * configured > view->config->count;
 }
 
+/* Appends the rival to a reason that does not apply to the other losers. */
+static void name_rival(const struct view_partition *rival, char *why, size_t size)
+{
+    size_t used = strlen(why);
+    char nodes[64];
+
+    node_set_text(&rival->members, nodes, sizeof(nodes));
+    snprintf(why + used, size - used, ", compared with %s %s", rival->members.count == 1 ? "node" : "nodes",
+             nodes);
+}
+
 void lms_decide(const struct view *view, struct verdict *verdict)
 {
     struct ranking_result best = {.winner = VERDICT_NOBODY};
     char why[VERDICT_REASON_SIZE];
+    enum cause_rule rule;
 
     if (view_is_disputed(view))
         best = ranking_best(view, majority);
@@ -46,9 +59,12 @@ void lms_decide(const struct view *view, struct verdict *verdict)
                         "nodes do not agree on the membership, no partition has more than half of them");
         return;
     }
+    rule = ranking_rule(view, &best);
     if (view->partition_count == 1)
         snprintf(why, sizeof(why), "one partition");
     else
         ranking_text(view, &best, why, sizeof(why));
-    verdict_set(verdict, view, best.winner, VERDICT_EXCLUSIVE, ranking_rule(view, &best), why);
+    if (rule == RULE_SEVERAL && view->partition_count > 2)
+        name_rival(&view->partitions[best.rival], why, sizeof(why));
+    verdict_set(verdict, view, best.winner, VERDICT_EXCLUSIVE, rule, why);
 }

@@ -177,13 +177,18 @@ struct ranking_result ranking_best(const struct view *view, ranking_filter may_w
     }
     if (result.winner == VERDICT_NOBODY)
         return result;
-    /* The closest rival is the partition that loses to the winner on the least important criterion. */
+    /*
+     * The closest rival is the partition that loses to the winner on the least important criterion. But a
+     * partition that loses only to the incumbent's advantage is closer still: it would otherwise have won.
+     */
     for (size_t i = 0; i < view->partition_count; i++) {
         enum ranking_criterion difference;
 
         if ((int)i == result.winner || !may_win(view, &all[i]))
             continue;
         difference = deciding_criterion(view, &all[result.winner], &all[i]);
+        if (difference == RANKING_INCUMBENT)
+            return (struct ranking_result){result.winner, (int)i, difference};
         if (result.rival == VERDICT_NOBODY || difference > result.decided_by) {
             result.rival = (int)i;
             result.decided_by = difference;
@@ -262,7 +267,8 @@ void ranking_text(const struct view *view, const struct ranking_result *result, 
     }
 }
 
-enum cause_rule ranking_rule(const struct view *view, const struct ranking_result *result)
+/* Returns the rule by which the winner has beaten its closest rival. */
+static enum cause_rule rule_against_rival(const struct view *view, const struct ranking_result *result)
 {
     switch (result->decided_by) {
     case RANKING_NOT_REFUSED:
@@ -290,4 +296,46 @@ enum cause_rule ranking_rule(const struct view *view, const struct ranking_resul
         break;
     }
     return RULE_NO_RIVAL;
+}
+
+/* Returns whether the criterion that beat the closest rival is also why this partition has lost. */
+static bool also_explains(const struct view *view, const struct ranking_result *result,
+                          const struct view_partition *loser)
+{
+    const struct view_partition *winner = &view->partitions[result->winner];
+    enum ranking_criterion criterion = result->decided_by;
+
+    if (loser->disputed || key(view, winner, criterion) <= key(view, loser, criterion))
+        return false;
+    return criterion == deciding_criterion(view, winner, loser) ||
+           criterion == first_difference(view, winner, loser, RANKING_NOT_REFUSED);
+}
+
+/*
+ * Returns whether a rule about node IDs is false of this loser's members. That happens if the loser's lowest
+ * or highest node does not report, because a tie-breaker may consider only the nodes that do.
+ */
+static bool contradicts(enum cause_rule rule, const struct node_set *winners, const struct node_set *losers)
+{
+    if (rule == RULE_LOWEST_ID)
+        return node_set_lowest(losers) < node_set_lowest(winners);
+    if (rule == RULE_HIGHEST_ID)
+        return node_set_highest(losers) > node_set_highest(winners);
+    return false;
+}
+
+enum cause_rule ranking_rule(const struct view *view, const struct ranking_result *result)
+{
+    const struct view_partition *winner = &view->partitions[result->winner];
+    enum cause_rule rule = rule_against_rival(view, result);
+
+    for (size_t i = 0; i < view->partition_count && rule != RULE_NO_RIVAL; i++) {
+        const struct view_partition *loser = &view->partitions[i];
+
+        if (loser == winner)
+            continue;
+        if (!also_explains(view, result, loser) || contradicts(rule, &winner->members, &loser->members))
+            return RULE_SEVERAL;
+    }
+    return rule;
 }

@@ -50,10 +50,16 @@ struct ranking_result {
 
 struct ranking_result ranking_best(const struct view *view, ranking_filter may_win);
 
-/* Writes what decided, such as "score 3 against 2", "tie-breaker lowest=1" or "no rival reports". */
+/*
+ * Writes what decided between the winner and its closest rival, such as "score 3 against 2", "tie-breaker
+ * lowest=1" or "no rival reports".
+ */
 void ranking_text(const struct view *view, const struct ranking_result *result, char *text, size_t size);
 
-/* Returns the rule that decided, for a verdict's cause. */
+/*
+ * Returns the rule that decided, for a verdict's cause. Every node is told the same cause, so the result is
+ * RULE_SEVERAL unless one rule is true of all the partitions that have lost.
+ */
 enum cause_rule ranking_rule(const struct view *view, const struct ranking_result *result);
 
 #endif

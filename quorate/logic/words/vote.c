@@ -118,6 +118,7 @@ static const char *clause_of_rule(enum cause_rule rule, uint32_t count)
      * taken the services over since, against a node whose resource manager had not started yet.
      */
     case RULE_AVAILABLE:
+    case RULE_SEVERAL:
     case RULE_NO_RIVAL:
     case RULE_PROMISED:
     case RULE_NONE:
@@ -356,6 +357,7 @@ static const char *explain_refusal(enum cause_rule rule)
         return "The cluster was split, and the tie-breaker favoured the other side.";
     case RULE_SCORE:
         return "The cluster was split, and the other side scored higher in connected nodes and heuristics.";
+    case RULE_SEVERAL:
     case RULE_NO_RIVAL:
     case RULE_DISPUTED:
     case RULE_NO_HALF:

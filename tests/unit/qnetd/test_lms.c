@@ -374,7 +374,8 @@ TEST(reason_text_names_winners_losers_and_the_deciding_rule)
          "lms: score 2 against 1 (reporting + heuristics pass - fail): nodes 2,3 get the vote, node 1 does "
          "not"},
         {LMS, "U|*U", false, "lms: keep active partition: node 2 gets the vote, node 1 does not"},
-        {LMS, "U|UU|UU", false, "lms: tie-breaker lowest=2: nodes 2,3 get the vote, nodes 1 | 4,5 do not"},
+        {LMS, "U|UU|UU", false,
+         "lms: tie-breaker lowest=2, compared with nodes 4,5: nodes 2,3 get the vote, nodes 1 | 4,5 do not"},
         {LMS, "UU|UU", true,
          "lms: nodes do not agree on the membership, no partition has more than half of them: nodes 1,2 | "
          "3,4 do not get the vote"},
@@ -391,4 +392,48 @@ TEST(reason_text_names_winners_losers_and_the_deciding_rule)
         split_decide(&split, &verdict);
         assert_string_equal(verdict.reason, cases[i].reason);
     }
+}
+
+TEST(cause_names_a_rule_only_if_it_is_true_of_every_loser)
+{
+    static const struct {
+        const char *split;
+        enum wire_tie_breaker_mode mode;
+        enum cause_rule rule;
+    } cases[] = {
+        {"U|U|U", WIRE_TIE_BREAKER_LOWEST, RULE_LOWEST_ID},
+        {"U|U|U", WIRE_TIE_BREAKER_HIGHEST, RULE_HIGHEST_ID},
+        {"U|UU|U", WIRE_TIE_BREAKER_LOWEST, RULE_SCORE},
+        {"F|U|U", WIRE_TIE_BREAKER_LOWEST, RULE_SEVERAL},   /* node 1 is lower than the winner */
+        {"UU|UU|U", WIRE_TIE_BREAKER_LOWEST, RULE_SEVERAL}, /* node 5 has lost by score */
+        {"U|UU|*U", WIRE_TIE_BREAKER_HIGHEST, RULE_INCUMBENT},
+        {"UU|*U|U", WIRE_TIE_BREAKER_LOWEST, RULE_INCUMBENT},
+        {"UU|*U|*U", WIRE_TIE_BREAKER_LOWEST, RULE_SEVERAL}, /* node 4 had the vote too */
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        struct split split;
+
+        split_parse(&split, LMS, cases[i].split);
+        split.tie_breaker.mode = cases[i].mode;
+        split.keep_active_partition = true;
+        split_decide(&split, &verdict);
+        if (cause_read(verdict.cause).rule != cases[i].rule)
+            fail_msg("%s: %s", cases[i].split, verdict.cause);
+    }
+}
+
+/* The tie-breaker of lms considers only the nodes that report. Here, each side has one that does not. */
+TEST(cause_does_not_credit_the_winner_with_an_id_that_a_loser_has)
+{
+    struct split split;
+
+    split_parse(&split, LMS, "DU|UD");
+    split.ids[1] = 3;
+    split.ids[2] = 2;
+    assert_int_equal(split_decide(&split, &verdict), 12);
+    assert_int_equal(cause_read(verdict.cause).rule, RULE_SEVERAL);
+    split.tie_breaker.mode = WIRE_TIE_BREAKER_HIGHEST;
+    assert_int_equal(split_decide(&split, &verdict), 3);
+    assert_int_equal(cause_read(verdict.cause).rule, RULE_SEVERAL);
 }
