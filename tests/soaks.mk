@@ -35,7 +35,7 @@ soak-ring: test-build ## the ring alone, with 10,000 seeds of each scenario (RIN
 	    build/tests/sim/ringsim --compare --seeds 1000 --mutate third_upstream; test $$? = 1
 	@seq 0 500 $$((($(RING_SEEDS) - 1) / 2)) | xargs -I FIRST -P $(JOBS) build/tests/sim/pathsim FIRST 500
 
-soak-model: ## spin searches the model of the extended lease, the election and stale nodes: minutes
+soak-model: ## spin searches the models of the extended lease, the election, stale nodes and lms: minutes
 	@.ci/packages build model
 	@tests/sim/model/check.sh
 

@@ -64,6 +64,14 @@ for rule in NO_GROWTH SHRINKS_AT_ONCE FORCED_REFUSED LEASE_BEFORE_RECORD NO_DOUB
 done
 search 1 "ONE_HANDS_BACK loses data" -DN=4 -DONE_HANDS_BACK
 
+model=incumbent.pml
+search 0 "under lms, a side that has the vote and works keeps it"
+search 1 "KEPT_IN_DISPUTE gives split brain" -DKEPT_IN_DISPUTE
+search 1 "KEPT_WITHOUT_WORKING blocks a larger side" -DKEPT_WITHOUT_WORKING
+for rule in SIZE_DECIDES CLAIM_IGNORED; do
+    search 1 "$rule loses data" "-D$rule"
+done
+
 model=model.pml
 search 0 "the rules hold for a disk that is reset at each boot" -DOVERLAY
 for rule in NOT_RENEWED UNCONFIRMED_ID; do
