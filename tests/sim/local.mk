@@ -30,6 +30,7 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/check_recovery.c \
 	tests/sim/cluster/check_restart.c \
 	tests/sim/cluster/check_rights.c \
+	tests/sim/cluster/check_steady.c \
 	tests/sim/cluster/check_waits.c \
 	tests/sim/cluster/core_model.c \
 	tests/sim/cluster/core_stack.c \

@@ -280,7 +280,8 @@ static void test_mutation(const char *mutation, uint64_t within, bool only_safet
 }
 
 /* Tests a mutation of the agent's connection logic, which must break this very rule in some seed. */
-static void test_socket_mutation(const char *mutation, const char *rule)
+/* Checks that the mutation breaks this rule in particular. */
+static void test_rule_mutation(const char *mutation, const char *rule)
 {
     struct campaign campaign = {.first = 1, .last = 400, .cores = CORES_MODELLED};
     char name[80];
@@ -388,12 +389,15 @@ static void test_mutations(bool is_short)
     test_mutation("stale_ring", 200, false);
     test_mutation("hung_core", 400, false);
     test_mutation("hung_vote", 400, false);
-    test_socket_mutation("second_winner", "SESSION");
-    test_socket_mutation("kept_session", "SESSION");
-    test_socket_mutation("unclosed_attempt", "LEAK");
-    test_socket_mutation("unclosed_lookup", "LEAK");
-    test_socket_mutation("losers_stay", "LEAK");
-    test_socket_mutation("removed_address", "ADDRESS");
+    test_rule_mutation("size_beats_incumbent", "STEADY");
+    test_rule_mutation("active_not_kept", "STEADY");
+    test_rule_mutation("score_ignored", "PARTS");
+    test_rule_mutation("second_winner", "SESSION");
+    test_rule_mutation("kept_session", "SESSION");
+    test_rule_mutation("unclosed_attempt", "LEAK");
+    test_rule_mutation("unclosed_lookup", "LEAK");
+    test_rule_mutation("losers_stay", "LEAK");
+    test_rule_mutation("removed_address", "ADDRESS");
     test_several_mutation("proof", 200);
     test_several_mutation("compare", 200);
     test_several_mutation("bare_forget", 200);

@@ -7,6 +7,7 @@
 #include "qnetd/logic/grant_record.h"
 #include "tests/sim/cluster/check_data.h"
 #include "tests/sim/cluster/check_rights.h"
+#include "tests/sim/cluster/check_steady.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
 #include "tests/sim/cluster/model_totem.h"
@@ -168,6 +169,7 @@ void check_on_received(struct conn *conn, const struct wire_message *message)
     case WIRE_INIT:
         conn->init_ring = message->u.init.ring_id;
         conn->stated = message->u.init.lease;
+        conn->claims_to_cast = message->u.init.state.claim == WIRE_CLAIM_SOLE_HOLDER;
         break;
     case WIRE_NODE_LIST:
         if (message->u.node_list.list_type == WIRE_LIST_MEMBERSHIP) {
@@ -366,6 +368,7 @@ void check_on_sent(struct conn *conn, const struct wire_message *message)
         }
         break;
     case WIRE_VOTE_INFO:
+        steady_on_verdict(conn, message);
         on_verdict(conn, &message->u.vote, message->seq, true);
         data_on_verdict(conn, message);
         rights_on_sent(conn, message);
@@ -407,6 +410,7 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
     }
     if (ledger->now_conn == conn) {
         ledger->now_conn = NULL;
+        ledger->closed_ms = ledger->reported ? node->world->now_ms : 0;
         ledger->reported = ledger->configured = false;
         follow_reports(node->cluster);
     }

@@ -66,6 +66,9 @@ bool check_recovered(const struct sim_cluster *cluster, char *why, size_t size);
  */
 bool check_winner(const struct sim_cluster *cluster, char *why, size_t size);
 
+/* Returns whether the arbiter may lack the record of an agreement, and so must assume extended leases. */
+bool check_must_assume_leases(const struct sim_cluster *cluster);
+
 /* Returns whether several sides could be quorate, and an extended lease may override their ranking. */
 bool check_lease_may_decide(const struct sim_cluster *cluster);
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/check_steady.h"
 #include "tests/sim/cluster/check_waits.h"
 
 /* ---- recovery ------------------------------------------------------------------------------------------ */
@@ -170,8 +171,7 @@ static int rank_of(const struct sim_cluster *cluster, const struct side *side)
     return 64 * score_of(cluster, side) + (int)mask_count(side->reach);
 }
 
-/* Returns whether the arbiter may lack the record of an agreement, and so must assume extended leases. */
-static bool must_assume_leases(const struct sim_cluster *cluster)
+bool check_must_assume_leases(const struct sim_cluster *cluster)
 {
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct node *node = &cluster->nodes[i];
@@ -203,7 +203,7 @@ static bool lease_decides(const struct sim_cluster *cluster, const struct side *
             return true;
         }
     }
-    return absent != 0 && must_assume_leases(cluster);
+    return absent != 0 && check_must_assume_leases(cluster);
 }
 
 bool check_lease_may_decide(const struct sim_cluster *cluster)
@@ -236,6 +236,11 @@ bool check_winner(const struct sim_cluster *cluster, char *why, size_t size)
     if (count < 2 || cluster->settings.algorithm == WIRE_ALGORITHM_TEST || cluster->world->stale_waits ||
         lease_decides(cluster, sides, count)) {
         return true;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        if (steady_keeps_vote(cluster, sides[i].all) && all_quorate(cluster, sides[i].reach)) {
+            return true;
+        }
     }
     for (unsigned i = 0; i < count; i++) {
         best = i == 0 || rank_of(cluster, &sides[i]) > best ? rank_of(cluster, &sides[i]) : best;

@@ -104,6 +104,7 @@ struct conn {
     uint64_t arbiter_id;
     struct wire_ring_id init_ring;
     struct wire_lease stated; /* the lease that our device states in its INIT */
+    bool claims_to_cast;      /* that INIT says that the device is casting the vote in a half */
     uint64_t heard_ms;        /* when the arbiter last received a complete message */
     uint32_t device_epoch;    /* node->device_epoch of the process that opened it */
     struct wire_framer arbiter_framer;
@@ -185,6 +186,7 @@ struct ledger {
     bool gone;                   /* that connection has ended for the arbiter */
     uint64_t end_ms;             /* when the arbiter saw it close; 0 if the arbiter closed it */
     const struct conn *now_conn; /* the present connection */
+    uint64_t closed_ms;          /* when a connection on which the node reported last ended, or 0 */
     uint32_t vote_seq;           /* the number of the newest VOTE_INFO on now_conn */
     enum wire_vote vote;         /* the vote in the newest VOTE_INFO */
     bool revoking;               /* the newest VOTE_INFO is an unconfirmed NACK */
@@ -315,6 +317,14 @@ struct cluster_restart {
     struct wire_ring_id ring;
     /* A new arbiter has started, and has yet to serve the holders. */
     bool is_returning;
+};
+
+/* The side that was sent ACK last (check_steady.h). */
+struct cluster_steady {
+    node_mask nodes;
+    struct wire_ring_id ring;
+    uint64_t acked_ms; /* when one of its nodes last got its first ACK for that ring or connection */
+    bool is_refused;   /* one of its nodes has since been sent NACK for that ring */
 };
 
 struct node_disk {
@@ -477,6 +487,7 @@ struct sim_cluster {
     uint32_t group_late_permille;
     struct cluster_data data;
     struct cluster_restart restart;
+    struct cluster_steady steady;
     struct lan lan;
     node_mask client_nodes; /* the nodes with a CPG client (real cores only) */
     bool reformed;          /* at the last check, each partition was one ring */
@@ -598,6 +609,15 @@ enum sim_count {
     COUNT_RESUMED,     /* RESUME applied to a restart or a takeover */
     COUNT_HANDOVER,    /* LIVENESS excused a handover at the end of an extended lease */
     COUNT_OLDER_RING,  /* a half with an older ring needed its current node to reach the arbiter */
+
+    /* The exceptions to STEADY: why the vote left a side that worked. */
+    COUNT_MOVED_LISTS,    /* the node lists differed */
+    COUNT_MOVED_DISPUTED, /* the memberships contradicted each other */
+    COUNT_MOVED_BARRED,   /* the side was refused as stale, excluded by an extended lease, or had promised */
+    COUNT_MOVED_LAPSED,   /* its vote had run out, or was from an earlier arbiter */
+    COUNT_MOVED_CASTING,  /* a rival was still casting a vote */
+    COUNT_MOVED_SCORE,    /* ffsplit: the rival half had better heuristics, or more nodes connected */
+    COUNT_MOVED_KEEP_OFF, /* ffsplit: keep-active-partition was off */
 
     /* How our agents connected. */
     COUNT_OVERLAP,       /* several attempts at arbiters were in flight */
