@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Under lms, a side that has the vote and works keeps it against larger sides that did not have it."""
+
+import pytest
+
+from lab import pacemaker
+from lab.cluster import QUORATE_S
+from lab.programs import OUR_ARBITER, UPSTREAM_DEVICE
+from lab.wait import now_ns, wait_for
+
+from .. import ANY_CORE, ANY_NODES
+
+_LONGER_THAN_ARRIVAL_S = 12
+"""A node that has just connected is refused for 5 s in any case. The vote used to move after that."""
+
+
+def _leave_n3_alone(cluster):
+    for i in (1, 2):
+        cluster.nodes[i].power_off()
+    cluster.wait_quorate([3])
+    cluster.wait_votes({3: "ACK"})
+
+
+def _boot_others_without_link_to_n3(cluster):
+    for i in (1, 2):
+        cluster.lab.wires.plug_in(cluster.nodes[i].host.name)
+    cluster.partition([1, 2], [3])
+    for i in (1, 2):
+        cluster.nodes[i].restart_watcher()
+        cluster.nodes[i].start()
+    _wait_refused_together(cluster, [1, 2])
+
+
+def _wait_refused_together(cluster, ids):
+    watches = [cluster.nodes[i].watch for i in ids]
+    wait_for(f"a ring of {ids}", lambda: all(watch.update().members == frozenset(ids) for watch in watches), QUORATE_S)
+    cluster.wait_votes({i: "NACK" for i in ids})
+
+
+def _let_losers_find_each_other(lab, **options):
+    """Reboot the switch of three nodes. n1 wins while all are alone, and then n2 and n3 form a ring."""
+    lab.arbiter()
+    cluster = lab.cluster(algorithm="lms", nodes=3, **options)
+    cluster.partition([1], [2], [3])
+    cluster.wait_quorate([1], not_quorate=[2, 3])
+    cluster.wait_votes({1: "ACK"})
+    start = now_ns()
+    cluster.partition([1], [2, 3])
+    _wait_refused_together(cluster, [2, 3])
+    cluster.hold("the losers have found each other", [1], _LONGER_THAN_ARRIVAL_S)
+    cluster.check_quorate_since([1], start)
+    return cluster
+
+
+@pytest.mark.mixes(*ANY_NODES)
+def test_lms_peers_return_apart__last_node_keeps_the_vote(lab):
+    """n1 and n2 lose power, and return without their link to n3. Stopping Corosync on n3 then moves the vote."""
+    lab.arbiter()
+    cluster = lab.cluster(algorithm="lms", nodes=3)
+    _leave_n3_alone(cluster)
+    start = now_ns()
+    _boot_others_without_link_to_n3(cluster)
+    cluster.hold("the others are back", [3], _LONGER_THAN_ARRIVAL_S)
+    cluster.check_quorate_since([3], start)
+    cluster.nodes[3].stop()
+    cluster.wait_quorate([1, 2])
+
+
+def test_lms_peers_return_under_pacemaker__service_stays_on_the_last_node(lab):
+    """The same with a service on n3, which must neither stop there nor start elsewhere."""
+    lab.arbiter()
+    cluster = lab.cluster(algorithm="lms", nodes=3)
+    manager = pacemaker.Pacemaker(cluster, on=3)
+    _leave_n3_alone(cluster)
+    manager.wait_settled(3, [3])
+    _boot_others_without_link_to_n3(cluster)
+    for i in (1, 2):
+        pacemaker.start(cluster.nodes[i])
+    wait_for("Pacemaker idle on n1 and n2", lambda: manager.is_idle([1, 2]), pacemaker.WAIT_S)
+    cluster.hold("the others are back", [3], _LONGER_THAN_ARRIVAL_S)
+    assert [i for i in cluster.nodes if manager.runs_on(i)] == [3]
+    assert manager.interruptions(3) == 0
+
+
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_lms_switch_reboots__winner_keeps_the_vote_until_its_corosync_hangs(lab):
+    """The losers find each other first, and stay without quorum. They take over when the winner's core hangs."""
+    cluster = _let_losers_find_each_other(lab)
+    cluster.nodes[1].hang_corosync()
+    cluster.wait_quorate([2, 3])
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_lms_arbiter_reboots_in_a_split__smaller_side_gets_the_vote_back(lab):
+    """The arbiter forgets who had the vote, and believes n1's device."""
+    cluster = _let_losers_find_each_other(lab)
+    lab.the_arbiter.power_off()
+    cluster.wait_quorate([], not_quorate=[1, 2, 3])
+    lab.the_arbiter.boot()
+    cluster.wait_quorate([1], not_quorate=[2, 3])
+    cluster.hold("the arbiter is back", [1], _LONGER_THAN_ARRIVAL_S)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_lms_holder_waits_for_all__vote_moves_to_the_larger_side(lab):
+    """n1 loses quorum while the arbiter is off. It gets the vote back, but wait_for_all keeps it from using it."""
+    cluster = _let_losers_find_each_other(lab, wait_for_all=True)
+    lab.the_arbiter.stop()
+    cluster.wait_quorate([], not_quorate=[1, 2, 3])
+    start = now_ns()
+    lab.the_arbiter.start()
+    cluster.wait_votes({1: "ACK"})
+    cluster.wait_votes({1: "NACK", 2: "ACK", 3: "ACK"})
+    cluster.check_not_quorate_since([1], start)
+
+
+@pytest.mark.mixes(OUR_ARBITER, UPSTREAM_DEVICE)
+def test_lms_upstream_holder_waits_for_all__vote_moves_to_the_larger_side(lab):
+    """The nodes split while the arbiter is off, so wait_for_all blocks them all. n1 reaches the arbiter first, and gets
+    a vote that it cannot use."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(algorithm="lms", nodes=3, wait_for_all=True)
+    arbiter.stop()
+    cluster.partition([1], [2, 3])
+    cluster.wait_quorate([], not_quorate=[1, 2, 3])
+    cluster.block_arbiter(2, 3)
+    arbiter.start()
+    cluster.wait_votes({1: "ACK"})
+    cluster.heal_arbiter(2, 3)
+    cluster.wait_votes({1: "NACK", 2: "ACK", 3: "ACK"})
+    assert cluster.quorate() == []
