@@ -70,6 +70,7 @@ libshell_a_SOURCES = \
 	common/os/thread.c \
 	common/os/version.c \
 	common/probe/decode.c \
+	common/probe/environment.c \
 	common/probe/probe.c \
 	common/probe/service_log.c \
 	common/probe/tracker.c \

@@ -15,6 +15,7 @@
 
 #include "common/log/condition.h"
 #include "common/os/clock.h"
+#include "common/probe/environment.h"
 #include "common/probe/probe.h"
 #include "qdevice/helper.h"
 
@@ -84,6 +85,7 @@ static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
     bool is_hurried = false;
     char id[16];
 
+    services_clean_environment();
     snprintf(id, sizeof(id), "%u", node_id);
     setenv("QUORATE_NODE_ID", id, true);
     prctl(PR_SET_CHILD_SUBREAPER, 1);

@@ -14,6 +14,7 @@
 #include "common/os/options.h"
 #include "common/os/terminal.h"
 #include "common/os/version.h"
+#include "common/probe/environment.h"
 #include "quorate/command.h"
 #include "quorate/data/data.h"
 #include "quorate/gather/gather.h"
@@ -351,6 +352,7 @@ int main(int argc, char **argv)
     enum q_err err;
 
     programs_extend_path();
+    services_clean_environment();
     words_set_time_zone(clock_utc_offset_s);
     if (command != NULL && call.help)
         return conclude(&call, print_help(call.words[0], &why), &why);

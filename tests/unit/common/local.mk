@@ -19,6 +19,7 @@ common_tests = \
 	tests/unit/common/test_options \
 	tests/unit/common/test_tracker \
 	tests/unit/common/test_printable \
+	tests/unit/common/test_probe_environment \
 	tests/unit/common/test_qb_listener \
 	tests/unit/common/test_syslog_socket \
 	tests/unit/common/test_tcp \

@@ -179,3 +179,25 @@ def test_pacemaker_not_enabled__doctor_warns(lab):
     doctor.wait_gone(one, "pacemaker_boot")
     admin.root(one, pacemaker.BOOT_LINK).unlink()
     doctor.wait_finding(one, "pacemaker_boot", "systemctl enable pacemaker")
+
+
+@pytest.mark.ci
+def test_services_cib_copy__is_not_taken_for_the_cluster(lab):
+    """The shell has a copy of the CIB selected, in which n1 could take db. In the cluster, n1 is in standby."""
+    cluster, _, one, two = _start(lab)
+    copy = tool(two, "cibadmin", "--query")
+    for name in ("copy.xml", "shadow.copy"):
+        admin.root(two, f"/run/{name}").write_text(copy, encoding="utf-8")
+    tool(one, "crm_attribute", "-N", "n1", "-n", "standby", "-v", "on")
+    wait_says(two, "No. db would have nowhere to run", command="can-stop")
+    for variables in (["CIB_file=/run/copy.xml"], ["CIB_shadow=copy", "CIB_shadow_dir=/run"]):
+        answer = two.host.run(["/usr/bin/env", *variables, *admin.command("can-stop")], timeout_s=240)
+        assert answer.out.startswith("No. db would have nowhere to run"), f"{variables}: {answer}"
+
+    # By the copy, n1 would be idle, and have the weight 1.
+    admin.root(one, "/run/copy.xml").write_text(copy, encoding="utf-8")
+    one.kill_device()
+    one.device_wrapper = ["/usr/bin/env", "CIB_file=/run/copy.xml"]
+    one.start_device()
+    one.wait_device_answers()
+    wait_weights(cluster, 0, 1001)
