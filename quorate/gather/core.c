@@ -383,6 +383,15 @@ static bool connect_votequorum(void)
     return true;
 }
 
+/*
+ * Returns corosync's state after a connection has failed. The error does not tell whether corosync is
+ * stopped: libqb also fails if /dev/shm is full, if the socket's backlog is, or in another network namespace.
+ */
+static enum source state_without_connection(void)
+{
+    return gather_core_has_process() ? SOURCE_REFUSES : SOURCE_ABSENT;
+}
+
 /* Opens the connections that are missing or outdated. After a failure, the caller must disconnect(). */
 static enum source connect_all(void)
 {
@@ -392,19 +401,24 @@ static enum source connect_all(void)
     if (corosync.has_cmap && !find_number(corosync.cmap, "runtime.votequorum.this_node_id", &own_id))
         disconnect();
     if (!corosync.has_votequorum && !connect_votequorum())
-        return SOURCE_ABSENT;
+        return state_without_connection();
     if (!corosync.has_cmap) {
         cs_error_t error =
             qb_listener_check("cmap", NULL) == Q_OK ? cmap_initialize(&corosync.cmap) : CS_ERR_LIBRARY;
 
         corosync.has_cmap = error == CS_OK;
+        if (error == CS_ERR_ACCESS && geteuid() != 0)
+            return SOURCE_DENIED;
         if (!corosync.has_cmap)
-            return error == CS_ERR_ACCESS && geteuid() != 0 ? SOURCE_DENIED : SOURCE_ABSENT;
+            return state_without_connection();
     }
     if (!corosync.has_statistics)
         corosync.has_statistics = cmap_initialize_map(&corosync.statistics, CMAP_MAP_STATS) == CS_OK;
     if (qb_connections_check("cmap", NULL, NULL) != Q_OK)
-        return SOURCE_ABSENT; /* another user's process is posing as corosync */
+        return state_without_connection(); /* another user's process may be posing as corosync */
+    /* Do not conclude that quorum.provider is unset if only the connection to votequorum has failed. */
+    if (!corosync.has_votequorum && find_number(corosync.cmap, "runtime.votequorum.this_node_id", &own_id))
+        return SOURCE_REFUSES;
     return SOURCE_ANSWERS;
 }
 

@@ -79,20 +79,32 @@ static void gather_process(struct facts *facts)
         facts->corosync_started = st.st_mtime;
 }
 
+/* Returns whether the PID file names a living process, whose status in /proc has this line for its name. */
+static bool has_process(const char *pid_file, const char *name_line)
+{
+    char line[LINE_SIZE], status[64];
+    int pid;
+
+    if (!find_line(pid_file, "", line) || sscanf(line, "%d", &pid) != 1)
+        return false;
+    snprintf(status, sizeof(status), "/proc/%d/status", pid);
+    /* A zombie process has no VmSize line. */
+    return find_line(status, name_line, line) && find_line(status, "VmSize:", line);
+}
+
 /*
  * Returns whether the device's process is alive. It uses the PID file, because the control socket may be
  * missing or have another path.
  */
 static bool device_has_process(void)
 {
-    char line[LINE_SIZE], status[64];
-    int pid;
+    return has_process(DEVICE_PID_FILE, "Name:\tcorosync-qdevic");
+}
 
-    if (!find_line(DEVICE_PID_FILE, "", line) || sscanf(line, "%d", &pid) != 1)
-        return false;
-    snprintf(status, sizeof(status), "/proc/%d/status", pid);
-    /* A zombie process has no VmSize line. */
-    return find_line(status, "Name:\tcorosync-qdevic", line) && find_line(status, "VmSize:", line);
+bool gather_core_has_process(void)
+{
+    return has_process(CORE_PID_FILE, "Name:\tcorosync\n") ||
+           has_process(CORE_PID_FILE, "Name:\tcorosync-core\n");
 }
 
 static void gather_clock(struct facts *facts)

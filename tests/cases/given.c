@@ -58,6 +58,7 @@ static int64_t number(const char *text)
                      {"silent", SOURCE_SILENT},
                      {"absent", SOURCE_ABSENT},
                      {"denied", SOURCE_DENIED},
+                     {"refuses", SOURCE_REFUSES},
                      {"waiting", CHANGE_WAITING},
                      {"failed", CHANGE_FAILED},
                      {"unfinished", CHANGE_UNFINISHED},

@@ -138,6 +138,14 @@ bool check_corosync(const struct facts *facts, struct finding *f)
         SAY(f->what, "Only root may ask corosync, so nothing is known about the cluster.");
         remedy_add(f, facts->proxmox.is_here ? "Run this command as root." : "Run this command with sudo.");
         return true;
+    case SOURCE_REFUSES:
+        /* A planned restart passes through this state. */
+        f->is_planned = facts->history != NULL && facts->history->core_was_stopped;
+        SAY(f->what, "corosync runs on this node, but refuses connections.");
+        remedy_add(
+            f, "Unless it is just starting or stopping, run `df /dev/shm` to see whether that is full, and "
+               "read `journalctl -u corosync -n 30`.");
+        return true;
     case SOURCE_SILENT:
         break;
     }

@@ -55,7 +55,8 @@ bool facts_is_node(const struct facts *facts)
      * A timeout does not show that corosync exists. On a busy arbiter's host, even finding no corosync may
      * time out.
      */
-    return facts->file.known || facts->core.state == SOURCE_ANSWERS || facts->core.state == SOURCE_DENIED;
+    return facts->file.known || facts->core.state == SOURCE_ANSWERS || facts->core.state == SOURCE_DENIED ||
+           facts->core.state == SOURCE_REFUSES;
 }
 
 bool facts_is_arbiter(const struct facts *facts)

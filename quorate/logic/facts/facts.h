@@ -32,9 +32,10 @@
 
 /* The result of asking a daemon over its local socket. */
 enum source {
-    SOURCE_SILENT, /* the daemon has not answered in time */
-    SOURCE_ABSENT, /* the daemon is not running */
-    SOURCE_DENIED, /* only root may ask the daemon */
+    SOURCE_SILENT,  /* the daemon has not answered in time */
+    SOURCE_ABSENT,  /* the daemon is not running */
+    SOURCE_DENIED,  /* only root may ask the daemon */
+    SOURCE_REFUSES, /* corosync runs, but connections to it fail; other daemons never have this state */
     SOURCE_ANSWERS
 };
 

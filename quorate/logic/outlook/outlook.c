@@ -456,6 +456,8 @@ static enum can_stop without_quorum(const struct core_facts *core, char *text, s
         words_add(text, size, "Unknown. Only root may ask corosync. Use sudo.");
     else if (core->state == SOURCE_ABSENT)
         words_add(text, size, "Unknown. corosync is not running here. Ask on another node.");
+    else if (core->state == SOURCE_REFUSES)
+        words_add(text, size, "Unknown. corosync refuses connections here. Ask on another node.");
     else
         words_add(text, size, "Unknown. corosync does not answer here. Ask on another node.");
     return CAN_STOP_UNKNOWN;

@@ -25,7 +25,8 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
 {
     static const char *const failures[] = {[SOURCE_SILENT] = "does not answer",
                                            [SOURCE_ABSENT] = "does not run",
-                                           [SOURCE_DENIED] = "answers root only"};
+                                           [SOURCE_DENIED] = "answers root only",
+                                           [SOURCE_REFUSES] = "refuses connections"};
     const struct core_facts *core = &facts->core;
     const char *name = core->running.value[CONF_CLUSTER_NAME];
     const char *with_vote = "";

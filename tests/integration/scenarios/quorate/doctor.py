@@ -10,9 +10,10 @@ from lab import runner
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, follow, healthy_cluster, quorate, wait_first, wait_gone, wait_names
 
-from .. import ANY_MIX
+from .. import ANY_CORE, ANY_MIX
 
 _DAY_S = 86400
+_FILL_SHM = "mount -t tmpfs -o size=4k none /dev/shm; head -c 4096 /dev/zero >/dev/shm/filler"
 
 
 @pytest.mark.check
@@ -163,3 +164,21 @@ def test_doctor_without_root_on_the_arbiter__says_to_use_sudo(lab):
     arbiter.stop()
     arbiter.host.run(["/usr/bin/rm", "-r", "/run/corosync-qnetd"], ok=True)  # as after a reboot
     check_answers()
+
+
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_doctor_full_shm__corosync_is_not_called_stopped(lab):
+    """With /dev/shm full, corosync accepts no new client, but runs and has quorum."""
+    lab.arbiter()
+    cluster = healthy_cluster(lab)
+    one = cluster.nodes[1]
+    one.host.run(["/usr/bin/sh", "-ec", _FILL_SHM], ok=True)
+    found = wait_first(one, "corosync", "refuses connections")
+    assert "systemctl start" not in found["remedy"]
+    assert "100%" in follow(one, found, "df").out
+    assert quorate(one).out.startswith("It is unknown whether this node has quorum.")
+    assert quorate(one, "can-stop").out.startswith("Unknown. corosync refuses connections")
+    cluster.wait_quorate([1, 2])
+    one.host.run(["/usr/bin/umount", "--lazy", "/dev/shm"], ok=True)
+    wait_gone(one, "corosync")
