@@ -320,7 +320,7 @@ static json_t *prediction(const struct facts *facts, struct failure failure)
     json_t *side, *after_s;
     json_t *object = json_object();
 
-    outlook_find(facts, failure, &outlook);
+    outlook_forecast(facts, failure, &outlook);
     outlook_sentence(facts, &outlook, sentence, sizeof(sentence));
     for (uint32_t i = 0; i < core->node_count; i++)
         cut_off[i] = trial_is_hit(core, failure, &core->nodes[i]);

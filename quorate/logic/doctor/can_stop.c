@@ -90,9 +90,25 @@ static bool has_condition(const struct device_facts *device, enum condition_code
     return false;
 }
 
-/* Returns why stopping the node is risky although the others would keep quorum, or NULL. */
+/* Returns why this node's settings cannot tell what the other nodes would do, or NULL. */
+static const char *find_difference(const struct facts *facts)
+{
+    if (outlook_node_lists_differ(facts))
+        return "The nodes have different node lists, so the others may need more votes than this one.";
+    if (outlook_settings_differ(facts))
+        return "The nodes run with different quorum settings, so the others may not behave as this one "
+               "would.";
+    return NULL;
+}
+
+/*
+ * Returns why stopping the node is risky although the others would keep quorum, or NULL. If `node` is NULL,
+ * the arbiter is stopped.
+ */
 static const char *find_risk(const struct facts *facts, const struct node_facts *node)
 {
+    if (node == NULL)
+        return find_difference(facts);
     /*
      * The node has already left the ring. Until the arbiter decides, votequorum still shows the previous
      * ring's quorum, so we cannot rely on it.
@@ -111,17 +127,12 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
     }
     if (has_condition(&facts->device, CONDITION_DUPLICATE_NODE))
         return "A copy of a node is running, and may take its place at the arbiter.";
-    if (check_node_lists_differ(facts, &(struct finding){0}))
-        return "The nodes have different node lists, so the others may need more votes than this one.";
     if (check_unequal_votes(facts, &(struct finding){0}) ||
         has_condition(&facts->device, CONDITION_UNEQUAL_VOTES))
         return "The nodes have unequal votes, so one that starts has no device, and may have quorum alone.";
     if (settings_find_short_timeout(facts) != NULL)
         return "A timeout of the device is too short for its vote to count reliably.";
-    if (check_quorum_settings_differ(facts, &(struct finding){0}))
-        return "The nodes run with different quorum settings, so the others may not behave as this one "
-               "would.";
-    return NULL;
+    return find_difference(facts);
 }
 
 /*
@@ -188,7 +199,7 @@ static void add_start_order(const struct facts *facts, const struct node_facts *
 
 void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)
 {
-    const char *risk = node != NULL ? find_risk(facts, node) : NULL;
+    const char *risk = find_risk(facts, node);
     const char *risk_of_return = find_risk_of_return(facts, node);
 
     outlook_can_stop(facts, node, advice);

@@ -8,7 +8,6 @@
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/outlook/outlook.h"
-#include "quorate/logic/words/vote.h"
 
 /* Returns whether the condition's own text asks for an edit of corosync.conf. */
 static bool asks_for_edit(enum condition_code code)
@@ -150,12 +149,7 @@ bool check_unequal_tokens(const struct facts *facts, struct finding *f)
 
 bool check_node_lists_differ(const struct facts *facts, struct finding *f)
 {
-    /*
-     * Ignore the difference while a removed node is connected to the arbiter. That node still has its old
-     * list, but it does not affect how the members count votes.
-     */
-    if (!fields_is(facts->device.presence, "node_lists", "differ") ||
-        vote_unlisted(&facts->core, &facts->device.cause).count > 0)
+    if (!outlook_node_lists_differ(facts))
         return false;
     SAY(f->what, "The nodes have different node lists, so one failure can cost all of them quorum.");
     remedy_add(f, "Correct the node list in corosync.conf.");
@@ -165,9 +159,9 @@ bool check_node_lists_differ(const struct facts *facts, struct finding *f)
 
 bool check_quorum_settings_differ(const struct facts *facts, struct finding *f)
 {
-    if (!fields_is(facts->device.presence, "quorum_settings", "differ"))
+    if (!outlook_settings_differ(facts))
         return false;
-    SAY(f->what, "The nodes run with different quorum settings, so a failure may not end as predicted.");
+    SAY(f->what, "The nodes run with different quorum settings, so a failure may affect them differently.");
     remedy_add(f,
                "Compare the output of `corosync-cmapctl quorum.` on all nodes, and correct corosync.conf.");
     remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);

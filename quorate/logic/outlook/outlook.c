@@ -5,6 +5,7 @@
 
 #include "common/base/array.h"
 #include "quorate/logic/words/services.h"
+#include "quorate/logic/words/vote.h"
 #include "quorate/logic/words/words.h"
 
 /*
@@ -115,6 +116,38 @@ void outlook_find(const struct facts *facts, struct failure failure, struct outl
     }
 }
 
+/*
+ * Ignores the difference while a removed node is connected to the arbiter. That node still has its old list,
+ * but it does not affect how the members count votes.
+ */
+bool outlook_node_lists_differ(const struct facts *facts)
+{
+    return fields_is(facts->device.presence, "node_lists", "differ") &&
+           vote_unlisted(&facts->core, &facts->device.cause).count == 0;
+}
+
+bool outlook_settings_differ(const struct facts *facts)
+{
+    return fields_is(facts->device.presence, "quorum_settings", "differ");
+}
+
+static bool nodes_differ(const struct facts *facts)
+{
+    return outlook_node_lists_differ(facts) || outlook_settings_differ(facts);
+}
+
+void outlook_forecast(const struct facts *facts, struct failure failure, struct outlook *outlook)
+{
+    if (!nodes_differ(facts)) {
+        outlook_find(facts, failure, outlook);
+        return;
+    }
+    *outlook =
+        (struct outlook){.failure = failure, .outcome = OUTCOME_UNKNOWN, .doubt = ASSUME_OTHER_SETTINGS};
+    for (uint32_t i = 0; i < facts->core.node_count; i++)
+        outlook->possibly[i] = true;
+}
+
 /* Returns whether some member survives the failure, and all surviving members are set in `quorate`. */
 static bool spares_all(const struct core_facts *core, struct failure failure, const bool *quorate)
 {
@@ -207,6 +240,7 @@ static const struct doubt {
      "on each node"},
     {ASSUME_LATE_NOTICE, "With 2nodelms, that depends on how soon upstream's arbiter notices the failure.",
      NULL, NULL},
+    {ASSUME_OTHER_SETTINGS, "The nodes' configurations differ.", NULL, NULL},
 };
 
 /* Returns the row of `doubts` for this outlook, or NULL if there is no doubt. */
@@ -428,6 +462,11 @@ void outlook_summary(const struct facts *facts, const char *separator, char *tex
     text[0] = '\0';
     if (count == 0)
         return;
+    if (nodes_differ(facts)) {
+        words_add(text, size,
+                  "The outcome of a failure is unknown, because the nodes' configurations differ.");
+        return;
+    }
     for (size_t i = 0; i < count; i++)
         summarize(facts, failures[i], separator, &summary);
     names = words_chosen(&facts->core, summary.is_fatal, "or");

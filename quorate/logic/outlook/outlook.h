@@ -39,8 +39,21 @@ struct outlook {
  */
 size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLOOK_FAILURES_MAX]);
 
-/* Predicts the outcome of one failure. This node must be quorate. */
+/*
+ * Predicts the outcome of one failure, as if all nodes had this node's settings. That is enough to warn of a
+ * failure, but not to promise anything. This node must be quorate.
+ */
 void outlook_find(const struct facts *facts, struct failure failure, struct outlook *outlook);
+
+/* Return whether the arbiter says that the nodes differ in their node lists, or in their quorum settings. */
+bool outlook_node_lists_differ(const struct facts *facts);
+bool outlook_settings_differ(const struct facts *facts);
+
+/*
+ * Predicts one failure for display. The result is that of outlook_find(), or "unknown" if the nodes differ,
+ * because the arbiter does not say how they differ.
+ */
+void outlook_forecast(const struct facts *facts, struct failure failure, struct outlook *outlook);
 
 /*
  * Writes a prediction: "If n1 fails, n2 keeps quorum." If the outlook is uncertain, further sentences say

@@ -46,6 +46,8 @@ enum assumption {
     ASSUME_DEVICE_HANGS = 1 << 13,   /* this node's silent device is hung, and not merely slow */
     ASSUME_NOT_DOWNSCALED = 1 << 14, /* allow_downscale has not lowered the quorum on the other nodes */
     ASSUME_LEASE_EXCLUDES = 1 << 15, /* the winners must wait for an absent node's extended lease to end */
+    /* The other nodes have other quorum settings or node lists. This is never simulated (outlook.h). */
+    ASSUME_OTHER_SETTINGS = 1 << 16,
 };
 
 /* Returns the assumptions that can affect this failure and that the facts neither prove nor rule out. */
