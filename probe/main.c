@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "probe/answer.h"
 #include "probe/pacemaker.h"
 #include "probe/proxmox.h"
 #include "probe/sbd.h"
@@ -15,6 +16,9 @@ static void describe_this_host(json_t *answer)
     unsetenv("TZ");
     if (!proxmox_describe(answer))
         (void)pacemaker_describe(answer);
+    else if (pacemaker_may_run())
+        answer_set(answer, "forecast_problem",
+                   "Pacemaker seems to run beside Proxmox VE, but only the guests are checked.");
     sbd_describe(answer);
 }
 

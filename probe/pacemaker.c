@@ -297,6 +297,11 @@ static bool runs_nowhere(void)
     return is_absent;
 }
 
+bool pacemaker_may_run(void)
+{
+    return access(CIB_DIRECTORY, F_OK) == 0 && !runs_nowhere();
+}
+
 static void describe_stopped(xmlDoc *cib, json_t *answer)
 {
     json_object_set_new(answer, "stopped", json_true());

@@ -12,4 +12,7 @@
 /* Adds the state of Pacemaker. Returns false, and adds nothing, if this host does not have it. */
 bool pacemaker_describe(json_t *answer);
 
+/* Returns whether Pacemaker is installed here, and may be running on this node or another member. */
+bool pacemaker_may_run(void);
+
 #endif

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from lab import admin, doctor
+from lab import admin, doctor, pacemaker
 from lab.our_device import split
 from lab.proxmox import Proxmox
 from lab.services import PRIMARY, PRIORITY, WAIT_S, wait_says, wait_weight, wait_weights
@@ -152,6 +152,16 @@ def test_proxmox_ha_never_ran__its_running_guest_is_a_warning(lab):
     doctor.wait_finding(one, "no_takeover", "pve-ha-crm")
     proxmox.write({"ha/manager_status": {"service_status": {"vm:100": {"node": "n1", "state": "started"}}}})
     doctor.wait_gone(one, "no_takeover")
+
+
+def test_proxmox_beside_pacemaker__can_stop_does_not_know(lab):
+    """Pacemaker's services are not seen. That matters once it runs, even if only on the other node."""
+    _, _, one, two = _start(lab)
+    pacemaker.install(one)
+    wait_says(one, "Yes.", command="can-stop n2")
+    pacemaker.start(two, pacemaker.cib([1, 2], pacemaker.PLAIN))
+    for node in (one, two):
+        wait_says(node, "Unknown. Pacemaker seems to run beside Proxmox VE", command="can-stop n2")
 
 
 def test_proxmox_can_stop__only_if_ha_can_move_the_guests(lab):
