@@ -358,7 +358,8 @@ struct cluster {
     struct {
         uint32_t node_id; /* 0 if no duplicate was refused */
         uint64_t seen_ms;
-        char host[64];
+        char refused_host[64];
+        char connected_host[64];
     } duplicate;
     /* For status: the latest refusal of a node whose algorithm or tie-breaker differs from the members'. */
     struct {

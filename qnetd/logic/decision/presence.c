@@ -16,8 +16,8 @@
  * "stale_node=wait" says that this setting is in force.
  * "node_lists=differ" says that the nodes disagree about who belongs to the cluster.
  * "quorum_settings=differ" says that they agree on that, but not on a setting such as two_node.
- * "duplicate" and "from" are sent once for each refused connection from a second machine with a member's node
- * ID.
+ * "duplicate" is sent once for each refused connection from another machine with a member's node ID. "from"
+ * is the address of that machine, and "connected_from" is the member's. Either machine may be the copy.
  */
 #include "qnetd/logic/decision/presence.h"
 
@@ -144,6 +144,14 @@ void presence_on_report(struct arbiter *a, struct session *session, struct wire_
     presence_announce(a, session->cluster);
 }
 
+/* Copies a peer's address without its port. */
+static void copy_host(const char *peer, char *host, size_t size)
+{
+    const char *port = strrchr(peer, ':');
+
+    printable_text(peer, port != NULL ? (size_t)(port - peer) : strlen(peer), host, size);
+}
+
 /*
  * A node that has crashed and restarted is also refused as a duplicate, until its old connection times out.
  * So there are two machines only if the connected one has been heard from since an earlier refusal.
@@ -151,15 +159,16 @@ void presence_on_report(struct arbiter *a, struct session *session, struct wire_
 void presence_on_duplicate(struct arbiter *a, struct cluster *cluster, uint32_t node_id, const char *peer)
 {
     struct member *original = cluster_find_member(cluster, node_id);
-    const char *port = strrchr(peer, ':');
     char line[FIELDS_SIZE] = "";
 
     if (original->vote.contested_ms != 0 && original->heard_ms > original->vote.contested_ms) {
         cluster->duplicate.node_id = node_id;
         cluster->duplicate.seen_ms = a->now_ms;
-        printable_text(peer, port != NULL ? (size_t)(port - peer) : strlen(peer), cluster->duplicate.host,
-                       sizeof(cluster->duplicate.host));
-        fields_add(line, "duplicate=%u from=%s", node_id, cluster->duplicate.host);
+        copy_host(peer, cluster->duplicate.refused_host, sizeof(cluster->duplicate.refused_host));
+        copy_host(original->peer, cluster->duplicate.connected_host,
+                  sizeof(cluster->duplicate.connected_host));
+        fields_add(line, "duplicate=%u from=%s connected_from=%s", node_id, cluster->duplicate.refused_host,
+                   cluster->duplicate.connected_host);
         for (const struct member *m = cluster->members; m != NULL; m = m->next)
             if (m->reported.wants_presence)
                 tell(a, m, line);

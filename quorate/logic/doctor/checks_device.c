@@ -108,7 +108,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
     case OBSTACLE_DUPLICATE:
         SAY(f->what, "The arbiter, %s, already has a connection with this node's ID.", arbiter);
         remedy_add(f, "After a crash, the old connection times out within seconds. Otherwise a copy of this "
-                      "node is running: `quorate` on the arbiter's host shows its address.");
+                      "node is running: `quorate` on the arbiter's host shows both addresses.");
         break;
     case OBSTACLE_PORT:
         SAY(f->what, "This node finds no arbiter at %s.", arbiter);

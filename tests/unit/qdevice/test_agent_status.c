@@ -158,8 +158,12 @@ TEST(control_characters_in_the_arbiters_fields_do_not_reach_the_status)
 TEST(duplicate_node_is_a_condition_until_the_arbiter_has_not_reported_it_for_20_s)
 {
     tell_fields("seen=1,2");
-    tell_fields("from=192.0.2.7 duplicate=1");
-    assert_int_equal(agent_driver_logged(&d, "at 192.0.2.7, tells the arbiter that it is node 1 "), 1);
+    tell_fields("connected_from=192.0.2.1 from=192.0.2.7 duplicate=1");
+    assert_int_equal(
+        agent_driver_logged(
+            &d,
+            "node 1 of this cluster: 192.0.2.1 is connected to the arbiter, and 192.0.2.7 is being refused"),
+        1);
     assert_string_equal(agent_driver_status(&d).presence, "seen=1,2");
     agent_driver_pass_answered(&d, 15000);
     tell_fields("from=192.0.2.7 duplicate=1");

@@ -38,20 +38,25 @@ void presence_on_session_begin(struct agent *a)
 void presence_on_fields(struct agent *a, struct wire_bytes fields)
 {
     char line[FIELDS_SIZE] = "";
-    const char *from;
+    const char *refused, *connected;
 
     printable_text(fields.data, fields.size, line, sizeof(line));
-    from = fields_find(line, "from");
-    if (from == NULL) {
+    refused = fields_find(line, "from");
+    if (refused == NULL) {
         memcpy(a->presence.seen, line, sizeof(line));
         a->presence.seen_ms = a->now_ms;
         return;
     }
+    connected = fields_find(line, "connected_from");
+    if (connected == NULL)
+        connected = "one";
     a->presence.duplicate_until_ms = a->now_ms + DUPLICATE_MS;
-    agent_act_condition(a, CONDITION_DUPLICATE_NODE, LOG_CRIT,
-                        "A second machine, at %.*s, tells the arbiter that it is node %u of this cluster. "
-                        "Switch off the one that is a copy",
-                        (int)strcspn(from, " "), from, fields_number(line, "duplicate"));
+    agent_act_condition(
+        a, CONDITION_DUPLICATE_NODE, LOG_CRIT,
+        "Two machines claim to be node %u of this cluster: %.*s is connected to the arbiter, and "
+        "%.*s is being refused. Either may be the real node. Switch off the one that is a copy",
+        fields_number(line, "duplicate"), (int)strcspn(connected, " "), connected, (int)strcspn(refused, " "),
+        refused);
 }
 
 /* The warning's expiry needs no timer: echoes and attempts to connect cause steps often enough. */
