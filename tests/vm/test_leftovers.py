@@ -176,6 +176,20 @@ def test_killed__quorate_names_the_copy(make_machines, daemon):
     host.machine.must(f"! ({status}) | grep purge")
 
 
+def test_truncated_key__is_restored_as_quorate_says(make_machines):
+    host = Host(make_machines, "arbiter")
+    arbiter, key = host.machine, "/etc/corosync/qnetd/nssdb/key4.db"
+    host.migrate(purges=False)
+    copy = host.kill_purge()
+    unpack, compare, load = f"tar -xPf {copy} --skip-old-files", f"tar -dPf {copy}", "corosync-qnetd-certutil --list"
+    arbiter.must(f"{unpack}; truncate -s 0 {key}")  # as after a power cut
+    arbiter.wait_says(STATUS, f"{unpack}.*{compare}.*only once .?{load}")
+    arbiter.must(f"{unpack}; ! {load}")
+    arbiter.says(f"{compare} || true", f"{key}: Size differs")
+    arbiter.must(f"rm {key}; {unpack}; {load}")
+    host.check_intact()
+
+
 def test_new_ca__is_not_mixed_with_the_copy_of_a_killed_purge(make_machines):
     host = Host(make_machines, "arbiter")
     arbiter = host.machine

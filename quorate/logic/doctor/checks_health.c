@@ -264,8 +264,20 @@ static bool lacks_main_files(const struct facts *facts)
     return !facts->file.known && (facts_is_node(facts) || !facts_is_arbiter(facts));
 }
 
+/* Returns whether a copy has the CA. facts_is_arbiter() cannot tell, because it may need the deleted CA. */
+static bool has_arbiters_copy(const struct facts *facts)
+{
+    for (size_t i = 0; i < FACTS_PURGE_COPIES_MAX; i++) {
+        if (strstr(facts->purge_copies[i], "/corosync-qnetd-") != NULL)
+            return true;
+    }
+    return false;
+}
+
 bool check_purge_interrupted(const struct facts *facts, struct finding *f)
 {
+    struct words copy = words_shell(facts->purge_copies[0]);
+
     if (facts->purge_copies[0][0] == '\0')
         return false;
     if (lacks_main_files(facts))
@@ -275,9 +287,16 @@ bool check_purge_interrupted(const struct facts *facts, struct finding *f)
     if (facts_is_arbiter(facts))
         remedy_add(f,
                    "If you have replaced the CA since then, delete the arbiter's copy without unpacking it.");
+    remedy_add(f, "To put back what is missing, run `tar -xPf %s --skip-old-files`.", copy.text);
+    /* That keeps a file which a full disk or a power cut has truncated while it was being put back. */
     remedy_add(f,
-               "To put back what is missing, run `tar -xPf %s --skip-old-files`, and then delete that copy.",
-               words_shell(facts->purge_copies[0]).text);
+               "If `tar -dPf %s` then lists a file that you have not changed since, that file is damaged: "
+               "delete it, and unpack again.",
+               copy.text);
+    if (has_arbiters_copy(facts))
+        remedy_add(f, "Delete the copy only once `corosync-qnetd-certutil --list` can load the CA.");
+    else
+        remedy_add(f, "Then delete the copy.");
     for (size_t i = 1; i < FACTS_PURGE_COPIES_MAX && facts->purge_copies[i][0] != '\0'; i++)
         remedy_add(f, "Do the same with %s.", facts->purge_copies[i]);
     return true;
