@@ -55,7 +55,7 @@ static void print_gaps(const struct facts *facts)
 
     fflush(stdout);
     if (facts->history->is_recorded)
-        print_since("Quorum has been recorded without a gap", facts->history->since_ms / 1000);
+        print_since("Every change of quorum has been recorded", facts->history->since_ms / 1000);
     else
         fputs("Nothing records quorum on this node now. To record it, run systemctl enable --now quorate.\n",
               stderr);
