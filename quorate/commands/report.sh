@@ -15,6 +15,7 @@ export LC_ALL=C.UTF-8
 name=quorate-report-$(uname -n)-$(date +%Y%m%d-%H%M%S)
 directory=$(mktemp -d) || exit 3
 trap 'rm -rf "$directory"' EXIT
+trap 'exit 3' HUP INT PIPE TERM # a signal would otherwise skip the trap above
 mkdir "$directory/$name"
 
 # Usage: run_limited COMMAND...

@@ -26,6 +26,7 @@ sys.dont_write_bytecode = True
 import demo_arbiter
 import demo_story
 import demo_timeline
+from demo_timeline import OutputClosed, write
 from lab import isolate, loopback, runner
 from lab.programs import QUICK_START, Mix
 from lab.wait import Failure
@@ -41,7 +42,8 @@ def show_logs(scratch):
         lines = path.read_text(errors="replace").splitlines()
         errors = [line for line in lines if _COMPLAINT.search(line)]
         if lines and path.stem != "watch":  # the lab's own record of quorum
-            print(f"\n{path.relative_to(scratch)}:", *(errors[:_LINES_PER_LOG] or lines[-_LINES_PER_LOG:]), sep="\n  ")
+            shown = errors[:_LINES_PER_LOG] or lines[-_LINES_PER_LOG:]
+            write("\n  ".join([f"\n{path.relative_to(scratch)}:", *shown]))
 
 
 def attempt(scratch, demo):
@@ -49,10 +51,15 @@ def attempt(scratch, demo):
     screen = demo_timeline.Screen()
     try:
         demo(screen)
+    except OutputClosed:
+        return 0
     except (Failure, OSError) as failure:
-        show_logs(scratch)
-        screen.line(f"\nThe demo has failed: {failure}", "bad")
-        screen.line(f"The whole logs are in {scratch}")
+        try:
+            show_logs(scratch)
+            screen.line(f"\nThe demo has failed: {failure}", "bad")
+            screen.line(f"The whole logs are in {scratch}")
+        except OutputClosed:
+            print(f"The demo has failed. The logs are in {scratch}", file=sys.stderr)
         return 1
     return 0
 
@@ -120,16 +127,19 @@ def main():
         if not lacking:
             status = subprocess.call([sys.executable, __file__, *sys.argv[1:], "--inside", scratch])
         elif not loopback_lacking:
-            print(f"This cluster runs on loopback addresses, because the full demo needs {lacking}.")
+            write(f"This cluster runs on loopback addresses, because the full demo needs {lacking}.")
             status = on_loopback(scratch)
         else:
-            print(f"This shows the arbiter alone, because the full demo needs {lacking}.")
+            write(f"This shows the arbiter alone, because the full demo needs {lacking}.")
             if os.geteuid() == 0:
-                print(f"A cluster on loopback addresses needs {loopback_lacking}.")
+                write(f"A cluster on loopback addresses needs {loopback_lacking}.")
             status = attempt(scratch, lambda screen: demo_arbiter.run(scratch, screen))
+    except OutputClosed:
+        status = 0
     except KeyboardInterrupt:
         shutil.rmtree(scratch, ignore_errors=True)
-        print("\nInterrupted; everything is removed.")
+        with contextlib.suppress(OutputClosed):  # Ctrl-C also ends the other commands of a pipeline
+            write("\nInterrupted; everything is removed.")
         return 130
     if status == 0:
         shutil.rmtree(scratch)

@@ -32,6 +32,19 @@ _COLUMNS_BEFORE_TEXT = 34
 _COLOURS = {"head": "1", "good": "1;32", "bad": "1;31", "event": "1;33", "why": "36"}
 
 
+class OutputClosed(Exception):
+    """Nobody reads the output any more, as after `| head`. Unlike a broken pipe to a daemon, that is no failure."""
+
+
+def write(text):
+    """Print a line at once. Raises `OutputClosed` the first time that fails; later lines are discarded."""
+    try:
+        print(text, flush=True)
+    except BrokenPipeError:
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+        raise OutputClosed from None
+
+
 class Screen:
     """Prints with colours, folded to the width, if the output is a terminal."""
 
@@ -45,12 +58,12 @@ class Screen:
         return f"\033[{_COLOURS[style]}m{text}\033[0m" if self.coloured and style in _COLOURS else text
 
     def line(self, text="", style=""):
-        print(self.paint(style, text) if style else text, flush=True)
+        write(self.paint(style, text) if style else text)
 
     def row(self, columns, text, style):
         """A line of the table; `columns` come before its text."""
         for folded in textwrap.wrap(text, self.text_width):
-            print(columns + self.paint(style, folded), flush=True)
+            write(columns + self.paint(style, folded))
             columns = " " * _COLUMNS_BEFORE_TEXT
 
 

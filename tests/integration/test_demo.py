@@ -77,10 +77,10 @@ class Demo:
         (self.build / name).write_text(f"#!/bin/sh\n{script}\n", encoding="utf-8")
         (self.build / name).chmod(0o755)
 
-    def start(self):
+    def start(self, **options):
         command = [*self.wrapper, sys.executable, SRC / "tests/integration/demo.py"]
         environment = {**os.environ, "Q_BUILD": str(self.build), "TMPDIR": str(self.temporary)}
-        return subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True)
+        return subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True, **options)
 
     def run(self, status=0):
         """Return the demo's output. It must end with this exit status."""
@@ -88,6 +88,17 @@ class Demo:
             output = process.stdout.read()
         assert process.returncode == status, output
         return output
+
+    def run_into_head(self, lines):
+        """Read this many lines and close the pipe, as `head` does. The demo must then end quietly."""
+        with self.start(stderr=subprocess.PIPE) as process:
+            for _ in range(lines):
+                assert process.stdout.readline()
+            process.stdout.close()
+            errors = process.stderr.read()
+        assert (process.returncode, errors) == (0, "")
+        assert not list(self.temporary.iterdir())
+        assert not loopback.processes_below(self.temporary)
 
     def assert_nothing_is_left(self):
         assert not list(self.temporary.iterdir())
@@ -123,6 +134,15 @@ def test_interrupted_cluster_leaves_nothing(demo, number):
             process.send_signal(number)
             assert "Interrupted" in process.stdout.read()
         assert process.returncode == 130
+        demo.assert_nothing_is_left()
+
+    demo.on_bare_machine(test)
+
+
+@pytest.mark.scenario
+def test_cluster_whose_output_is_closed_leaves_nothing(demo):
+    def test():
+        demo.run_into_head(5)
         demo.assert_nothing_is_left()
 
     demo.on_bare_machine(test)
@@ -216,7 +236,25 @@ def test_arbiter_that_moves_the_vote_too_soon_fails_the_demo(demo):
     demo.on_bare_machine(test)
 
 
+@pytest.mark.ci
+@pytest.mark.parametrize("lines", [0, 5])
+def test_arbiter_alone_whose_output_is_closed_leaves_nothing(demo, lines):
+    def test():
+        with _cluster_file():
+            demo.run_into_head(lines)
+
+    demo.need_sandbox()
+    demo.on_bare_machine(test)
+
+
 # ---- the full demo ----
+
+
+@pytest.mark.scenario
+def test_full_demo_whose_output_is_closed_leaves_nothing(demo):
+    demo.need_sandbox()
+    demo.wrapper = []
+    demo.run_into_head(1)
 
 
 @pytest.mark.ci
