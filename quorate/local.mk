@@ -24,6 +24,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/doctor/replication.c \
 	quorate/logic/doctor/rescue.c \
 	quorate/logic/doctor/silences.c \
+	quorate/logic/doctor/start_order.c \
 	quorate/logic/doctor/takeover.c \
 	quorate/logic/facts/facts.c \
 	quorate/logic/facts/redact.c \

@@ -494,7 +494,7 @@ static json_t *overview_cause(const struct status_source *source, const struct c
         fields_add(cause, "wait=%s", cause_wait_names[awaited(cluster)]);
     else
         fields_add(cause, "%s", cluster->verdict.cause);
-    if (cluster_refuses_stale(cluster) && !cluster->waits_for_data)
+    if ((cluster_refuses_stale(cluster) || cluster->winner.count == 0) && !cluster->waits_for_data)
         cluster_add_current(cluster, cause);
     if (end_ms == ARBITER_NEVER && cluster->waits_for != 0)
         fields_add(cause, "left_s=%u", WIRE_FOREVER_S);

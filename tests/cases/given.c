@@ -21,7 +21,7 @@
 #define NOW 1800000000 /* 2027-01-15T08:00:00Z */
 #define EXTENDED_S 299 /* whole seconds that are left of a lease of five minutes */
 #define SERVED_MAX 1000
-#define SERVED_NODES_MAX 4
+#define SERVED_NODES_MAX 6
 
 #define SET(text, ...) ((text)[0] = '\0', SAY(text, __VA_ARGS__))
 
@@ -375,6 +375,16 @@ static void on_missing(char *rest)
     }
 }
 
+static void on_shut_down(char *rest)
+{
+    char names[FACTS_TEXT_SIZE];
+
+    SET(names, "%s", rest);
+    on_missing(names);
+    while (*rest != '\0')
+        facts.core.nodes[number(word(&rest) + 1) - 1].left_without_device = true;
+}
+
 static void on_no_vote(char *rest)
 {
     facts.device.cause = cause_read(rest);
@@ -665,7 +675,7 @@ static void read_line(char *rest)
                  {"condition", on_condition}, {"silence", on_silence},
                  {"lasts", on_lasts},         {"then", on_then},
                  {"zone", on_zone},           {"unwatched", on_unwatched},
-                 {"saved", on_saved}};
+                 {"saved", on_saved},         {"shut-down", on_shut_down}};
     const char *name = word(&rest);
     size_t i = 0;
 

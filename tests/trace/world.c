@@ -391,6 +391,9 @@ static void carry_out(struct world *world, const struct arbiter_action *action)
             fields_find(actions_text(&world->actions, action->cause), "winners") != NULL)
             text_append(&world->log, "listed as a vote for %u\n",
                         fields_number(actions_text(&world->actions, action->cause), "winners"));
+        if (action->kind == ARBITER_NOTE_DECISION &&
+            fields_find(actions_text(&world->actions, action->cause), "current") != NULL)
+            text_append(&world->log, "listed as %s\n", actions_text(&world->actions, action->cause));
         if (world->whole && action->kind == ARBITER_NOTE_DECISION)
             text_append(&world->decisions, "%s\n", actions_text(&world->actions, action->data));
         return;

@@ -172,12 +172,16 @@ void emit_decision(struct arbiter *a, const struct cluster *cluster, const char 
 
 void emit_verdict(struct arbiter *a, struct cluster *cluster, const struct verdict *verdict)
 {
+    struct fields cause = fields_of("node=%u %s", cluster->waits_for, verdict->cause);
+
     cluster->is_grant_unlisted = verdict->winner != VERDICT_NOBODY;
-    if (cluster->is_grant_unlisted)
+    if (cluster->is_grant_unlisted) {
         emit_cluster_note(a, LOG_NOTICE, cluster, 0, "%s", verdict->reason);
-    else
-        emit_decision(a, cluster, fields_of("node=%u %s", cluster->waits_for, verdict->cause).line, "%s",
-                      verdict->reason);
+        return;
+    }
+    if (!cluster->waits_for_data) /* otherwise the verdict names the current nodes already */
+        cluster_add_current(cluster, cause.line);
+    emit_decision(a, cluster, cause.line, "%s", verdict->reason);
 }
 
 void emit_grant(struct arbiter *a, struct cluster *cluster)

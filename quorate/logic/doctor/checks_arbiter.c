@@ -138,10 +138,14 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
     SAY(f->what, "In cluster %s, no connected node has this arbiter's vote.", name.text);
     served_reason(f->subject.cluster, reason, sizeof(reason));
     words_continue(f->evidence, sizeof(f->evidence), reason);
+    if (served_current(f->subject.cluster).count > 0) {
+        SAY(f->short_remedy, "Run `quorate` on a running node before you start another.");
+        remedy_add(f, "Before you start another node, run `quorate` on one that is connected. It says how to "
+                      "go on without losing data.");
+        return true;
+    }
     SAY(f->short_remedy, "Run `quorate` on a node of %s that is running.", name.text);
-    if (f->subject.cluster->cause.wait == WAIT_STALE)
-        remedy_add(f, "Run `quorate` on a node that is connected. It says how to go on without losing data.");
-    else if (served_waits_for_absent(f->subject.cluster))
+    if (served_waits_for_absent(f->subject.cluster))
         remedy_add(f,
                    "Switch the missing nodes of %s on. Only if you have seen for yourself that they are off, "
                    "run `quorate confirm-off NODE` on a node that is connected.",

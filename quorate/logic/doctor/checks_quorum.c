@@ -7,13 +7,11 @@
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/rescue.h"
+#include "quorate/logic/doctor/start_order.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/services.h"
-#include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"
-
-#define CLUSTER_UNITS "pacemaker corosync corosync-qdevice"
 
 static bool has_device(const struct node_facts *node)
 {
@@ -167,11 +165,18 @@ void say_way_out(const struct facts *facts, struct finding *f)
 {
     struct words missing = words_missing(&facts->core);
     char command[FACTS_WHY_SIZE] = "";
-    const char *who = missing.count == 1 ? missing.text : "they";
 
+    if (!rescue_is_possible(facts))
+        return;
     rescue_add_command(facts, command, sizeof(command));
-    remedy_add(f, "Only if you have seen for yourself that %s %s off, run `%s` on this node.", who,
-               missing.count == 1 ? "is" : "are", command);
+    if (missing.count == 1)
+        remedy_add(f, "Only if you have seen for yourself that %s is off, run `%s` on this node.",
+                   missing.text, command);
+    else
+        remedy_add(f,
+                   "Only if you have seen for yourself that every node in this command is off, run `%s` on "
+                   "this node.",
+                   command);
 }
 
 /* Returns the expected votes that belong to no listed node, member or device. */
@@ -261,45 +266,6 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
     }
 }
 
-/*
- * Gives the steps of "Start a cluster that has stopped" in docs/howto/replicated-data.md. The units are
- * disabled first, because Pacemaker fences its own node if a stop fails, and the node would then boot and
- * rejoin. The sync makes sure that this change survives if fencing cuts the power.
- */
-static void say_how_to_keep_out(struct words current, struct finding *f)
-{
-    remedy_add(f, "With Galera or DRBD's fence handler, start %s now: these agents wait for their peer.",
-               current.text);
-    remedy_add(f,
-               "Any other agent may promote this node if it meets %s too soon. So run "
-               "`systemctl disable " CLUSTER_UNITS "; sync` here, and then `systemctl stop " CLUSTER_UNITS
-               "`.",
-               current.text);
-    stale_add_replica_exception(current, f->remedy.text, sizeof(f->remedy.text));
-    remedy_add(f,
-               "Otherwise start %s, and wait until the services have fully started there. If they do not, "
-               "repair what "
-               "`crm_mon -1rf` shows.",
-               current.text);
-    remedy_add(f,
-               "If this node crashed as the primary, save its data, check the data on %s, and only then "
-               "rebuild this node's copy.",
-               current.text);
-    remedy_add(f, "Then start the units here, and enable those that were enabled.");
-}
-
-static void say_how_to_end_stale_wait(const struct facts *facts, struct finding *f)
-{
-    struct words current = words_field(&facts->core, facts->device.cause.line, "current");
-
-    if (stale_may_have_promotable(facts))
-        say_how_to_keep_out(current, f);
-    else
-        remedy_add(f, "Switch %s on, or fix the network.", current.text);
-    remedy_add(f, "Going on without %s loses the latest writes, if any service ran there.", current.text);
-    say_way_out(facts, f);
-}
-
 static void say_why_no_quorum(const struct facts *facts, struct finding *f)
 {
     struct words missing = words_missing(&facts->core);
@@ -324,14 +290,8 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
                    "If the nodes that had those votes are switched off for good, run `corosync-quorumtool -e "
                    "%" PRIu32 "`.",
                    core->expected_votes - removed);
-    } else if (fields_has_id(facts->device.cause.line, "current", core->own_id) && !facts->device.promised) {
-        /*
-         * This node had quorum last, but its partition is too small. The other nodes are refused as
-         * stale.
-         */
-        say_what_helps(facts, lacking, f);
-    } else if (vote_waits_for_data(&facts->device.cause)) {
-        say_how_to_end_stale_wait(facts, f);
+    } else if (start_order_matters(facts)) {
+        start_order_say(facts, f);
     } else if (facts->device.promised || facts->device.cause.vote == VOTE_WITHHELD) {
         if (missing.count > 0)
             remedy_add(
@@ -361,18 +321,8 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         SAY(f->short_what, "%s", f->evidence);
         return;
     }
-    if (vote_waits_for_data(&device->cause) &&
-        !fields_has_id(device->cause.line, "current", facts->core.own_id)) {
-        struct words current = words_field(&facts->core, device->cause.line, "current");
-
-        SAY(f->short_what, "The arbiter waits for %s, which may have newer data.", current.text);
-        /* The steps and their exceptions do not fit into a notification. */
-        if (stale_may_have_promotable(facts))
-            SAY(f->short_remedy,
-                "Run `quorate doctor` here before you start %s, or an old copy may be promoted.",
-                current.text);
-        else
-            SAY(f->short_remedy, "Start %s.", current.text);
+    if (start_order_matters(facts)) {
+        start_order_say_briefly(facts, f);
         return;
     }
     if (!f->is_outage) {

@@ -17,6 +17,27 @@ static const char *awaited_key(const struct facts *facts)
     return vote_waits_for_data(&facts->device.cause) ? "current" : "peers";
 }
 
+/* Returns whether this ring would have quorum with the vote of an arbiter that it can reach. */
+static bool arbiter_can_help(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+
+    return facts->device.connected &&
+           facts_count_votes(core, facts_is_member) + core->device_votes >= core->quorum;
+}
+
+bool rescue_is_possible(const struct facts *facts)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+        bool is_awaited = fields_has_id(facts->device.cause.line, awaited_key(facts), node->id);
+
+        if (facts_runs_apart(facts, node) && (is_awaited || !arbiter_can_help(facts)))
+            return false;
+    }
+    return true;
+}
+
 void rescue_add_command(const struct facts *facts, char *text, size_t size)
 {
     const char *awaited = fields_find(facts->device.cause.line, awaited_key(facts));
@@ -25,7 +46,7 @@ void rescue_add_command(const struct facts *facts, char *text, size_t size)
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         const struct node_facts *node = &facts->core.nodes[i];
 
-        if (!facts_is_missing(node))
+        if (!facts_is_missing(node) || (facts_runs_apart(facts, node) && arbiter_can_help(facts)))
             continue;
         if (words_is_plain(node->name))
             words_add(text, size, " %s", node->name);
@@ -148,7 +169,6 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
     bool named[FACTS_NODES_MAX] = {false};
     uint32_t member_votes = facts_count_votes(core, facts_is_member);
     struct word_list names = {0};
-    bool can_suffice = member_votes + core->device_votes >= core->quorum;
 
     *rescue = (struct rescue){.way = RESCUE_REFUSED};
     for (; *words != NULL; words++)
@@ -162,9 +182,9 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
         words_continue(rescue->loss, sizeof(rescue->loss),
                        "This command gives quorum, not a primary. Galera and DRBD's fence handler may still "
                        "wait for their peer.");
-    if (device->connected && can_suffice && device->is_ours) {
+    if (arbiter_can_help(facts) && device->is_ours) {
         rescue->way = RESCUE_CONFIRM;
-    } else if (device->connected && can_suffice) {
+    } else if (arbiter_can_help(facts)) {
         SAY(rescue->text,
             "This node runs upstream's device. On the arbiter, run corosync-qnetd-tool -c %s --confirm-off "
             "ID for each of these IDs:%s.",

@@ -31,6 +31,9 @@ struct rescue {
  */
 void rescue_plan(const struct facts *facts, const char *const *words, struct rescue *rescue);
 
+/* Returns false if a node that would have to be confirmed off is known to run. */
+bool rescue_is_possible(const struct facts *facts);
+
 /* Appends "quorate confirm-off n3 n4", with all the nodes that this one may be waiting for. */
 void rescue_add_command(const struct facts *facts, char *text, size_t size);
 

@@ -173,6 +173,11 @@ bool facts_was_shut_down(const struct facts *facts, const struct node_facts *nod
     return facts_is_missing(node) && node->left_without_device && facts_device_is_configured(facts);
 }
 
+bool facts_runs_apart(const struct facts *facts, const struct node_facts *node)
+{
+    return facts_is_missing(node) && fields_has_id(facts->device.presence, "connected", node->id);
+}
+
 bool facts_missing_were_shut_down(const struct facts *facts)
 {
     const struct core_facts *core = &facts->core;

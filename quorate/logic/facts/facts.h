@@ -603,6 +603,9 @@ const struct node_facts *facts_arbiter_node(const struct facts *facts);
 /* Returns whether our arbiter says that this node is not connected to it. */
 bool facts_is_absent(const struct facts *facts, const struct node_facts *node);
 
+/* Returns whether the node is missing from this ring, although our arbiter says that it is connected. */
+bool facts_runs_apart(const struct facts *facts, const struct node_facts *node);
+
 /* Returns whether the node has kept casting a vote that cannot be from this node's arbiter. */
 bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts *node);
 

@@ -210,6 +210,19 @@ static void add_wait(const struct cause *cause, char *text, size_t size)
     vote_add_wait(cause, text, size);
 }
 
+/* Returns whether a connected node is stale. */
+static bool has_stale_node(const struct cluster_facts *cluster)
+{
+    if (fields_find(cluster->cause.line, "current") == NULL)
+        return false;
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        if (cluster->nodes[i].connected &&
+            !fields_has_id(cluster->cause.line, "current", cluster->nodes[i].id))
+            return true;
+    }
+    return false;
+}
+
 void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
 {
     const struct cause *cause = &cluster->cause;
@@ -232,7 +245,11 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
     } else if (cluster->state == CLUSTER_SPLIT && fields_find(cause->line, "losers") != NULL &&
                cluster->voting < cluster->connected) {
         vote_add_winners(cause->rule, name_nodes(cluster, is_voting).text, cluster->voting, text, size);
+    } else if (cause->rule == RULE_NO_HALF || cause->rule == RULE_DISPUTED) {
+        vote_add_winners(cause->rule, "", 0, text, size);
     }
+    if (cluster->voting == 0 && cause->wait != WAIT_STALE && has_stale_node(cluster))
+        stale_add_newer_data(cause->line, served_current(cluster), text, size);
 }
 
 void served_explain(const struct cluster_facts *cluster, char *text, size_t size)
@@ -329,11 +346,12 @@ bool served_decision(const struct cluster_facts *cluster, const struct cause *ca
     struct words node = name_field(cluster, cause->line, "node");
     struct words winners = name_field(cluster, cause->line, "winners"),
                  losers = name_field(cluster, cause->line, "losers");
+    struct words current = name_field(cluster, cause->line, "current");
 
     if (add_decided(cluster, cause, text, size))
         return true;
     if (cause->wait == WAIT_STALE)
-        stale_add_reason(cause->line, name_field(cluster, cause->line, "current"), text, size);
+        stale_add_reason(cause->line, current, text, size);
     else if (cause->wait == WAIT_OTHER_VOTE)
         words_add(text, size, "The arbiter waits for the vote of %s to end.", node.text);
     else if (cause->rule == RULE_PROMISED)
@@ -351,5 +369,7 @@ bool served_decision(const struct cluster_facts *cluster, const struct cause *ca
         vote_add_wait(cause, text, size);
     if (losers.count > 0 && cause->decided == DECIDED_NONE)
         words_add(text, size, " It refused %s.", losers.text);
+    if (cause->wait != WAIT_STALE && current.count > 0)
+        words_add(text, size, " The latest data may be only on %s.", current.text);
     return true;
 }

@@ -13,6 +13,13 @@ bool stale_rule_is_in_force(const struct facts *facts)
     return fields_is(facts->device.presence, "stale_node", "wait");
 }
 
+const char *stale_record(const struct facts *facts)
+{
+    const struct device_facts *device = &facts->device;
+
+    return fields_find(device->cause.line, "current") != NULL ? device->cause.line : device->presence;
+}
+
 bool stale_is_node(const struct facts *facts, uint32_t id)
 {
     return fields_find(facts->device.presence, "current") != NULL &&
@@ -105,14 +112,32 @@ void stale_add_replica_exception(struct words current, char *text, size_t size)
     words_continue(text, size, exception.text);
 }
 
+void stale_add_newer_data(const char *fields, struct words current, char *text, size_t size)
+{
+    struct words sentence = {0};
+
+    if (fields_number(fields, "since") == 0)
+        SAY(sentence.text, "%s may have newer data.", current.text);
+    else
+        SAY(sentence.text, "%s had quorum last, and may have newer data.", current.text);
+    words_continue(text, size, sentence.text);
+}
+
+/*
+ * Galera and DRBD's fence handler promote nothing until they have met their peer, and then choose the right
+ * copy themselves. That advice has to go by the agent: if it went by how long nothing has been promoted, a
+ * PostgreSQL that is slow to recover would lose to its stale copy.
+ */
+void stale_add_order_exceptions(struct words current, char *text, size_t size)
+{
+    words_continue(text, size, "With Galera or DRBD's fence handler, start all nodes instead.");
+    stale_add_replica_exception(current, text, size);
+}
+
 /*
  * The order matters: nodes that start together have quorum without the arbiter's vote, and the resource
  * manager may then promote a stale node. The text does not promise that the first node has the latest data,
  * because the arbiter knows only who had quorum.
- *
- * Galera and DRBD's fence handler promote nothing until they have met their peer, and then choose the right
- * copy themselves. That advice has to go by the agent: if it went by how long nothing has been promoted, a
- * PostgreSQL that is slow to recover would lose to its stale copy.
  */
 void stale_add_start_order(struct words current, bool may_have_promotable, char *text, size_t size)
 {
@@ -123,10 +148,8 @@ void stale_add_start_order(struct words current, bool may_have_promotable, char 
     SAY(order.text,
         "%s had quorum last, so start %s first, and the others once the services have fully started.",
         current.text, current.count == 1 ? current.text : "them");
-    if (may_have_promotable) {
-        SAY(order.text, " With Galera or DRBD's fence handler, start all nodes instead.");
-        stale_add_replica_exception(current, order.text, sizeof(order.text));
-    }
+    if (may_have_promotable)
+        stale_add_order_exceptions(current, order.text, sizeof(order.text));
     words_continue(text, size, order.text);
 }
 

@@ -12,6 +12,9 @@
 /* Returns whether the arbiter has told the local device that `stale_node: wait` is in force. */
 bool stale_rule_is_in_force(const struct facts *facts);
 
+/* Returns the line of fields in which the arbiter has named the current nodes, if it has. */
+const char *stale_record(const struct facts *facts);
+
 /* Returns whether the arbiter has told the local device that this node is stale. */
 bool stale_is_node(const struct facts *facts, uint32_t id);
 
@@ -37,6 +40,12 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
 
 /* Appends that the order of starting may be wrong if the `current` nodes had no working replica. */
 void stale_add_replica_exception(struct words current, char *text, size_t size);
+
+/* Appends that the `current` nodes may have newer data, where that is not the arbiter's reason to refuse. */
+void stale_add_newer_data(const char *fields, struct words current, char *text, size_t size);
+
+/* Appends all cases in which the `current` nodes should not start first. */
+void stale_add_order_exceptions(struct words current, char *text, size_t size);
 
 /*
  * Appends in which order to start a cluster that has stopped, if there are `current` nodes. With

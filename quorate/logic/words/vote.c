@@ -313,6 +313,12 @@ void vote_sentence(const struct core_facts *core, const struct cause *cause, cha
         words_add_wait(text, size, fields_number(cause->line, "left_s"));
 }
 
+/* Returns whether nobody gets the vote, for a reason that does not name the current nodes. */
+static bool hides_current_nodes(const struct cause *cause)
+{
+    return cause->rule == RULE_NO_HALF || (cause->vote == VOTE_WITHHELD && !vote_waits_for_data(cause));
+}
+
 void vote_describe(const struct facts *facts, char *text, size_t size)
 {
     const struct device_facts *device = &facts->device;
@@ -321,6 +327,9 @@ void vote_describe(const struct facts *facts, char *text, size_t size)
         snprintf(text, size, "This node has the arbiter's vote.");
     else
         vote_sentence(&facts->core, &device->cause, text, size);
+    if (hides_current_nodes(&device->cause) && stale_is_node(facts, facts->core.own_id))
+        stale_add_newer_data(device->presence, words_field(&facts->core, device->presence, "current"), text,
+                             size);
     if (device->state != SOURCE_ANSWERS || device->is_ours)
         return;
     if (device->votes_yes)

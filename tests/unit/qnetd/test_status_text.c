@@ -224,6 +224,42 @@ TEST(json_list_includes_votes_and_reasons)
     json_decref(root);
 }
 
+/* Returns the overview's entry for the cluster, which the caller must release. */
+static json_t *overview(void)
+{
+    struct roster_arrival arrival = {{(const uint8_t *)"C", 1}, 1, "n1", "10.0.0.1:1", .is_verified = true};
+    json_t *root, *cluster;
+    struct roster roster;
+    struct q_buf buf;
+
+    roster_init(&roster, NULL, false);
+    roster_configure(&roster, driver.arbiter, roster_join(&roster, &arrival)->cluster);
+    source.roster = &roster;
+    source.now_ms = driver.now_ms;
+    q_buf_init(&buf);
+    status_overview_json(&source, 0, 5, &buf);
+    root = load(&buf);
+    cluster = json_incref(json_array_get(json_object_get(root, "clusters"), 0));
+    json_decref(root);
+    roster_fini(&roster);
+    return cluster;
+}
+
+TEST(json_overview_names_the_current_nodes_while_nobody_has_the_vote)
+{
+    struct cluster *cluster;
+    json_t *entry;
+
+    driver_join(&driver, 1, 1, WIRE_ALGORITHM_FFSPLIT, "1,2,3,4");
+    driver_membership(&driver, 1, "1", 1, 8, WIRE_HEURISTICS_UNDEFINED);
+    cluster = (struct cluster *)arbiter_first_cluster(driver.arbiter);
+    node_set_add(&cluster->agreement.freshness.current, 3);
+    entry = overview();
+    assert_string_equal(json_string_value(json_object_get(entry, "cause")),
+                        "rule=no_half nodes=4 losers=1 current=3");
+    json_decref(entry);
+}
+
 TEST(json_overview_lists_the_nodes_of_each_cluster)
 {
     struct roster_arrival arrival = {{(const uint8_t *)"C", 1}, 2, "n2", "10.0.0.2:1", .is_verified = true};

@@ -488,7 +488,7 @@ def test_page_countdown__appears_when_the_last_node_loses_the_arbiter(lab):
         browser.resize(_SCREENS["desktop"])
         for serve, name, words in (
             (second, "node-wait", "extended lease. The wait ends in"),
-            (third, "arbiter-wait", "withholds its vote. The wait ends in"),
+            (third, "arbiter-wait", "may have newer data. The wait ends in"),
         ):
             browser.visit(serve.url)
             browser.wait_text(words)

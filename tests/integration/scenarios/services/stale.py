@@ -181,6 +181,25 @@ def test_stale_on_read_only_disk__arbiter_refuses_nobody_and_says_so(lab):
         wait_says(where, "stale_node: wait is not in force", command="doctor")
 
 
+def test_stale_minority__is_told_to_start_the_current_nodes_first(lab):
+    """A stale node of four starts alone. It gets the safe steps, and the current nodes are enough for quorum."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(nodes=4, net=WAIT)
+    one = cluster.nodes[1]
+    doctor.own_etc(one)
+    set_probe(one, """echo '{"weight": 1, "promotable": true}'""")
+    _, late = _stop_in_turn(cluster)
+    one.start()
+    wait_says(one, "n3 and n4 had quorum last", "only n3 and n4 may run at first", "systemctl disable")
+    wait_says(arbiter, "no partition has half", "n3 and n4 had quorum last")
+    wait_says(arbiter, "It refused n1. The latest data may be only on n3 and n4.", command="log")
+    one.stop()
+    late[0].start()
+    wait_says(late[0], "n3 and n4 had quorum last, so start n4")
+    late[1].start()
+    cluster.wait_quorate([3, 4])
+
+
 def test_stale_site_with_etcd__waits_until_a_current_node_joins(lab):
     """A group of arbiters keeps a stale half of four nodes waiting, until one current node joins it."""
     group = Group(lab, members=1).start()
