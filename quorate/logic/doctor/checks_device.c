@@ -270,11 +270,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (may_be_certificate && (has_expired(facts) || (!facts->device.is_ours && uses_certificate(facts) &&
                                                       facts->now < facts->certificate.not_before)))
         return false;
-    /*
-     * A clean close means a shutdown only if the arbiter is now unreachable. The arbiter also closes the
-     * connection cleanly when it refuses a node.
-     */
-    f->is_planned = device->was_closed_cleanly && obstacle >= OBSTACLE_NETWORK && obstacle <= OBSTACLE_PORT;
+    f->is_planned = facts_arbiter_was_shut_down(facts);
     if (f->is_planned) {
         SAY(f->title, "The arbiter was shut down");
         SAY(f->what, "The arbiter, %s, was shut down.", device->arbiter);

@@ -2,6 +2,7 @@
 /* Checks of quorum, missing nodes, and settings that count votes wrongly. */
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/well_known.h"
 #include "quorate/logic/doctor/checks.h"
@@ -193,55 +194,99 @@ static bool arbiter_refuses(const struct facts *facts)
     return facts->device.connected && !facts->device.votes_yes;
 }
 
-static bool reaches_nobody(const struct facts *facts)
+/* Returns whether this node reaches no other host, although it has no reason to think that they are off. */
+static bool may_be_unplugged(const struct facts *facts)
 {
-    for (uint32_t i = 0; i < facts->core.node_count; i++) {
-        if (facts->core.nodes[i].is_member && facts->core.nodes[i].id != facts->core.own_id)
-            return false;
-    }
+    if (facts_count_nodes(&facts->core, facts_is_member) > 1 || facts_missing_were_shut_down(facts) ||
+        facts_arbiter_was_shut_down(facts))
+        return false;
     return facts->device.state == SOURCE_ANSWERS && !facts->device.connected &&
            facts_obstacle(facts) == OBSTACLE_NETWORK;
 }
 
-/*
- * Adds advice on regaining quorum. It names each missing node whose return would be enough, or else says how
- * many votes are needed.
- */
-static void say_what_helps(const struct facts *facts, uint32_t lacking, struct finding *f)
+static struct words name_nodes(const struct facts *facts,
+                               bool (*wanted)(const struct facts *, const struct node_facts *))
+{
+    bool chosen[FACTS_NODES_MAX];
+
+    for (uint32_t i = 0; i < facts->core.node_count; i++)
+        chosen[i] = wanted(facts, &facts->core.nodes[i]);
+    return words_chosen(&facts->core, chosen, "and");
+}
+
+/* Returns whether a node is missing, and nothing is known about it. */
+static bool is_out_of_sight(const struct facts *facts, const struct node_facts *node)
+{
+    return facts_is_missing(node) && !facts_was_shut_down(facts, node) && !facts_runs_apart(facts, node);
+}
+
+/* Lists each node whose start would bring the `lacking` votes, or else says how many votes are needed. */
+static struct words name_helpful(const struct facts *facts, uint32_t lacking)
 {
     const struct core_facts *core = &facts->core;
     struct word_list helpful = {0};
-    struct words missing = words_missing(core), nodes = {0};
-    bool is_planned = facts_missing_were_shut_down(facts);
-    const char *or_arbiter = "";
+    struct words nodes = {0};
 
     for (uint32_t i = 0; i < core->node_count; i++) {
-        if (facts_is_missing(&core->nodes[i]) && core->nodes[i].votes >= lacking)
-            words_list_add(&helpful, core->nodes[i].name);
+        const struct node_facts *node = &core->nodes[i];
+
+        if (facts_is_missing(node) && !facts_runs_apart(facts, node) && node->votes >= lacking)
+            words_list_add(&helpful, node->name);
     }
-    if (reaches_nobody(facts))
+    if (helpful.count > 0)
+        return words_list(&helpful, lacking == 0 ? "and" : "or");
+    SAY(nodes.text, "nodes until %" PRIu32 " more vote%s here", lacking, lacking == 1 ? " is" : "s are");
+    return nodes;
+}
+
+/* Adds advice on regaining quorum, for a node that does not know of a vote elsewhere. */
+static void say_what_helps(const struct facts *facts, uint32_t lacking, struct finding *f)
+{
+    const struct core_facts *core = &facts->core;
+    struct words apart = name_nodes(facts, facts_runs_apart), unseen = name_nodes(facts, is_out_of_sight);
+    const char *or_arbiter = "";
+
+    /* The arbiter adds its votes as soon as this side is large enough. */
+    if (arbiter_refuses(facts))
+        lacking -= MIN(lacking, core->device_votes);
+    if (may_be_unplugged(facts))
         remedy_add(
             f, "This node cannot reach any other host, not even the arbiter: check its own network first.");
-    if (!is_planned)
+    if (apart.count > 0)
+        remedy_add(f, "Fix the network to %s, which the arbiter can still reach.", apart.text);
+    if (apart.count == words_missing(core).count)
+        return;
+    if (unseen.count > 0)
         remedy_add(f,
                    "Run `quorate` on %s. If %s quorum, the services run there, and only the network to this "
                    "node needs repair.",
-                   missing.text, missing.count == 1 ? "it has" : "they have");
+                   unseen.text, unseen.count == 1 ? "it has" : "one of them has");
     if (core->device_votes >= lacking && !facts->device.connected)
         or_arbiter = ", or get the arbiter's vote back";
-    if (lacking == 0)
-        SAY(nodes.text, "%s", missing.text);
-    else if (helpful.count > 0)
-        SAY(nodes.text, "%s", words_list(&helpful, "or").text);
-    else
-        SAY(nodes.text, "nodes until %" PRIu32 " more vote%s here", lacking, lacking == 1 ? " is" : "s are");
-    remedy_add(f, "%s %s%s.", is_planned ? "Start" : "Otherwise start", nodes.text, or_arbiter);
+    remedy_add(f, "%s %s%s.", unseen.count + apart.count == 0 ? "Start" : "Otherwise start",
+               name_helpful(facts, lacking).text, or_arbiter);
     /* Suggest confirm-off only if votes are missing, because all it can do is add votes. */
     if (lacking > 0)
         say_way_out(facts, f);
 }
 
-static void say_what_refusal_means(const struct facts *facts, struct finding *f)
+/* Adds advice for a node that waits because an absent node may have a vote that needs no arbiter. */
+static void say_how_to_end_wait(const struct facts *facts, struct finding *f)
+{
+    struct words missing = words_missing(&facts->core), unseen = name_nodes(facts, is_out_of_sight);
+
+    if (unseen.count > 0)
+        remedy_add(
+            f, "The services may be running on %s, without the arbiter. Switch %s on, or fix the network.",
+            unseen.text, unseen.text);
+    else if (facts_missing_were_shut_down(facts))
+        remedy_add(f, "Start %s.", missing.text);
+    else if (missing.count > 0)
+        remedy_add(f, "Switch %s on, or fix the network.", missing.text);
+    say_way_out(facts, f);
+}
+
+static void say_what_refusal_means(const struct facts *facts, uint32_t lacking, struct finding *f)
 {
     bool holders[FACTS_NODES_MAX];
     struct words names;
@@ -259,6 +304,12 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
                    "The arbiter's vote went to %s, so look for the services there. Do not force quorum on "
                    "this node: fix the network between the nodes, and it rejoins by itself.",
                    names.text);
+    } else if (facts->device.cause.rule == RULE_DISPUTED) {
+        remedy_add(f,
+                   "Check the network between the nodes, and that corosync answers on each of them. Do not "
+                   "force quorum on this node.");
+    } else if (facts->device.cause.rule == RULE_NO_HALF || facts_missing_were_shut_down(facts)) {
+        say_what_helps(facts, lacking, f);
     } else {
         remedy_add(f, "The missing nodes may have the vote and run the services: `quorate` on "
                       "the arbiter's host shows who has it. Do not force quorum on this node. Switch the "
@@ -293,14 +344,9 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     } else if (start_order_matters(facts)) {
         start_order_say(facts, f);
     } else if (facts->device.promised || facts->device.cause.vote == VOTE_WITHHELD) {
-        if (missing.count > 0)
-            remedy_add(
-                f,
-                "The services may be running on %s, without the arbiter. Switch %s on, or fix the network.",
-                missing.text, missing.text);
-        say_way_out(facts, f);
+        say_how_to_end_wait(facts, f);
     } else if (arbiter_refuses(facts)) {
-        say_what_refusal_means(facts, f);
+        say_what_refusal_means(facts, lacking, f);
     } else if (missing.count == 0) {
         remedy_add(f, "No configured node is missing. Run `corosync-quorumtool` to see which votes corosync "
                       "expects, and compare corosync.conf on all nodes.");
@@ -313,7 +359,7 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
 static void say_briefly_why_no_quorum(const struct facts *facts, struct finding *f)
 {
     const struct device_facts *device = &facts->device;
-    struct words missing = words_missing(&facts->core);
+    struct words missing = words_missing(&facts->core), unseen = name_nodes(facts, is_out_of_sight);
     bool lacks_arbiter = device->state == SOURCE_ANSWERS && !device->connected;
     bool is_planned = facts_missing_were_shut_down(facts);
 
@@ -337,12 +383,14 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         SAY(f->short_what, "This node reaches neither the arbiter nor %s.", missing.text);
     else
         SAY(f->short_what, "This node has no contact with %s.", missing.text);
-    if (device->promised || device->cause.vote == VOTE_WITHHELD)
+    if (!is_planned && (device->promised || device->cause.vote == VOTE_WITHHELD))
         SAY(f->short_what, " It waits, because the vote may still count there.");
     if (is_planned)
         SAY(f->short_remedy, "Start %s.", missing.text);
+    else if (unseen.count == 0)
+        SAY(f->short_remedy, "Fix the network between the nodes.");
     else
-        SAY(f->short_remedy, "Run `quorate` on %s to see whether the services run there.", missing.text);
+        SAY(f->short_remedy, "Run `quorate` on %s to see whether the services run there.", unseen.text);
 }
 
 bool check_no_quorum(const struct facts *facts, struct finding *f)

@@ -173,6 +173,17 @@ bool facts_was_shut_down(const struct facts *facts, const struct node_facts *nod
     return facts_is_missing(node) && node->left_without_device && facts_device_is_configured(facts);
 }
 
+/*
+ * A clean close means a shutdown only if the arbiter is now unreachable. The arbiter also closes the
+ * connection cleanly when it refuses a node.
+ */
+bool facts_arbiter_was_shut_down(const struct facts *facts)
+{
+    enum obstacle obstacle = facts_obstacle(facts);
+
+    return facts->device.was_closed_cleanly && obstacle >= OBSTACLE_NETWORK && obstacle <= OBSTACLE_PORT;
+}
+
 bool facts_runs_apart(const struct facts *facts, const struct node_facts *node)
 {
     return facts_is_missing(node) && fields_has_id(facts->device.presence, "connected", node->id);

@@ -649,6 +649,9 @@ bool facts_was_shut_down(const struct facts *facts, const struct node_facts *nod
 /* Returns whether nodes are missing, and all of them were shut down cleanly. */
 bool facts_missing_were_shut_down(const struct facts *facts);
 
+/* Returns whether the arbiter has closed the connection for a clean shutdown, and is still away. */
+bool facts_arbiter_was_shut_down(const struct facts *facts);
+
 /* Finds a node by its name or, failing that, by its ID. Returns NULL if there is no such node. */
 const struct node_facts *facts_find_node(const struct core_facts *core, const char *word);
 

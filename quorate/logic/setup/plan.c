@@ -232,10 +232,17 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
     if (!plan->changes_config || names.count == 0)
         return Q_OK;
     if (!core->quorate && facts->change.state != CHANGE_UNFINISHED) {
-        (void)q_fail(why, Q_ERR_INVALID,
-                     "This node has no quorum, so the services may be running on %s. Changing the votes here "
-                     "could cause split brain. Run quorate doctor.",
-                     names.text);
+        if (facts_missing_were_shut_down(facts))
+            (void)q_fail(why, Q_ERR_INVALID,
+                         "This node has no quorum, and %s would keep the old configuration. That could cause "
+                         "split brain. Run quorate doctor.",
+                         names.text);
+        else
+            (void)q_fail(
+                why, Q_ERR_INVALID,
+                "This node has no quorum, so the services may be running on %s. Changing the votes here "
+                "could cause split brain. Run quorate doctor.",
+                names.text);
         stale_add_loss(facts, why->text, sizeof(why->text));
         return Q_ERR_INVALID;
     }

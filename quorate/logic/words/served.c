@@ -230,8 +230,7 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
     if (cause->wait == WAIT_STALE) {
         stale_add_reason(cause->line, served_current(cluster), text, size);
     } else if (fields_find(cause->line, "peers") != NULL) {
-        words_add(text, size,
-                  "%s may still be running with an extended lease, so the arbiter withholds its vote.",
+        words_add(text, size, "%s may still hold an extended lease, so the arbiter withholds its vote.",
                   served_name(cluster, fields_number(cause->line, "peers")).text);
         if (cause->wait == WAIT_NO_RECORD)
             words_add(text, size, " The arbiter is new or has lost its records.");

@@ -190,8 +190,7 @@ static void add_vote(enum cause_vote vote, const char *peers, char *text, size_t
         words_add(text, size, "This node has the vote only because an administrator has forced it.");
         break;
     case VOTE_WITHHELD:
-        words_add(text, size,
-                  "The arbiter withholds its vote, because %s may still be running with an extended lease.",
+        words_add(text, size, "The arbiter withholds its vote, because %s may still hold an extended lease.",
                   peers);
         break;
     case VOTE_UNDECIDED:
@@ -294,6 +293,8 @@ bool vote_waits_for_data(const struct cause *cause)
 void vote_sentence(const struct core_facts *core, const struct cause *cause, char *text, size_t size)
 {
     struct words peers = words_field(core, cause->line, "peers");
+    const struct node_facts *peer = facts_node(core, fields_number(cause->line, "peers"));
+    enum cause_vote vote = cause->vote;
     struct decision decision;
 
     text[0] = '\0';
@@ -307,7 +308,10 @@ void vote_sentence(const struct core_facts *core, const struct cause *cause, cha
         stale_add_reason(cause->line, words_field(core, cause->line, "current"), text, size);
         return;
     }
-    add_vote(cause->vote, peers.count > 0 ? peers.text : "the other node", text, size);
+    /* Do not say that a node may be running if it was shut down. */
+    if (vote == VOTE_PROMISED && peer != NULL && peer->left_without_device)
+        vote = VOTE_PROMISED_TO_MEMBER;
+    add_vote(vote, peers.count > 0 ? peers.text : "the other node", text, size);
     vote_add_wait(cause, text, size);
     if (fields_find(cause->line, "left_s") != NULL)
         words_add_wait(text, size, fields_number(cause->line, "left_s"));
@@ -390,7 +394,7 @@ const char *vote_explain_loss(const struct cause *why)
     case VOTE_WITHHELD:
         if (why->wait == WAIT_STALE)
             return "Other nodes might have had newer data.";
-        return "The other node might still have held the vote under an extended lease.";
+        return "Another node might still have held the vote under an extended lease.";
     case VOTE_REFUSED:
         return explain_refusal(why->rule);
     case VOTE_STOPPED:

@@ -279,7 +279,7 @@ TEST(each_reason_for_a_missing_vote_is_explained_in_a_sentence)
          "not "
          "in the node list."},
         {"vote=withheld peers=2",
-         "The arbiter withholds its vote, because n2 may still be running with an extended lease."},
+         "The arbiter withholds its vote, because n2 may still hold an extended lease."},
         {"vote=promised peers=2",
          "This node has promised the vote to n2, which may be running without the arbiter."},
         {"vote=on_lease extended_s=9", "This node has lost the arbiter, but keeps its vote for 9 seconds."},

@@ -43,7 +43,7 @@ def test_doctor_two_nodes__each_failure_is_named_with_its_remedy(lab):
     follow(two, found, "systemctl")
     wait_names(one, [])
 
-    lab.the_arbiter.stop()
+    lab.the_arbiter.kill()  # after a clean shutdown, the node would not suspect its own network
     wait_first(one, "arbiter", "onnection refused")
     cluster.block_arbiter(1)
     wait_first(one, "arbiter", "does not answer")
