@@ -11,6 +11,7 @@ const char *const cause_vote_names[VOTE_OTHER] = {
     [VOTE_REFUSED] = "refused",
     [VOTE_WITHHELD] = "withheld",
     [VOTE_UNDECIDED] = "undecided",
+    [VOTE_MINORITY] = "minority",
     [VOTE_UNREACHABLE] = "unreachable",
     [VOTE_DENIED] = "denied",
     [VOTE_PROMISED] = "promised",

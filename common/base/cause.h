@@ -22,6 +22,7 @@ enum cause_vote {
     VOTE_REFUSED,            /* the arbiter has decided against this partition */
     VOTE_WITHHELD,           /* nobody gets the vote, because of an absent node; `wait` says why */
     VOTE_UNDECIDED,          /* the arbiter is connected, and has given no verdict yet */
+    VOTE_MINORITY,           /* likewise, but the partition is too small to get the vote under ffsplit */
     VOTE_UNREACHABLE,        /* there is no connection to the arbiter */
     VOTE_DENIED,             /* the arbiter does not accept the connection */
     VOTE_PROMISED,           /* this node has promised the vote to a node that is absent */

@@ -10,6 +10,7 @@
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
+#include "quorate/logic/words/vote.h"
 
 /* Adds an objection to the advice. Unless it makes the answer worse, the earlier reason is kept. */
 static void object(struct stop_advice *advice, enum can_stop answer, const char *why)
@@ -114,7 +115,7 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
      * ring's quorum, so we cannot rely on it.
      */
     if (!node->is_member)
-        return facts->device.cause.vote == VOTE_UNDECIDED ? "The arbiter has not decided yet." : NULL;
+        return vote_is_undecided(&facts->device.cause) ? "The arbiter has not decided yet." : NULL;
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         const struct node_facts *one = &facts->core.nodes[i];
 

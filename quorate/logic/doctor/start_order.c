@@ -61,7 +61,8 @@ bool start_order_matters(const struct facts *facts)
         return false;
     if (vote_waits_for_data(cause) || cause->rule == RULE_NO_HALF)
         return true;
-    return cause->vote == VOTE_WITHHELD && stale_is_node(facts, facts->core.own_id);
+    return (cause->vote == VOTE_WITHHELD || cause->vote == VOTE_MINORITY) &&
+           stale_is_node(facts, facts->core.own_id);
 }
 
 /* Returns what brings the current nodes into this ring, as a clause such as "start n3 and n4". */

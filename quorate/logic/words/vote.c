@@ -196,6 +196,9 @@ static void add_vote(enum cause_vote vote, const char *peers, char *text, size_t
     case VOTE_UNDECIDED:
         words_add(text, size, "The arbiter has not decided yet.");
         break;
+    case VOTE_MINORITY:
+        words_add(text, size, "This node has no vote, because its side has fewer than half of the nodes.");
+        break;
     case VOTE_UNREACHABLE:
         words_add(text, size, "This node has no vote, because it cannot reach the arbiter.");
         break;
@@ -285,6 +288,11 @@ void vote_add_wait(const struct cause *cause, char *text, size_t size)
     words_continue(text, size, sentence_of_wait(cause->wait));
 }
 
+bool vote_is_undecided(const struct cause *cause)
+{
+    return cause->vote == VOTE_UNDECIDED || cause->vote == VOTE_MINORITY;
+}
+
 bool vote_waits_for_data(const struct cause *cause)
 {
     return cause->vote == VOTE_WITHHELD && cause->wait == WAIT_STALE;
@@ -312,15 +320,18 @@ void vote_sentence(const struct core_facts *core, const struct cause *cause, cha
     if (vote == VOTE_PROMISED && peer != NULL && peer->left_without_device)
         vote = VOTE_PROMISED_TO_MEMBER;
     add_vote(vote, peers.count > 0 ? peers.text : "the other node", text, size);
-    vote_add_wait(cause, text, size);
+    if (vote != VOTE_MINORITY) /* the end of the wait would not give it the vote */
+        vote_add_wait(cause, text, size);
     if (fields_find(cause->line, "left_s") != NULL)
         words_add_wait(text, size, fields_number(cause->line, "left_s"));
 }
 
-/* Returns whether nobody gets the vote, for a reason that does not name the current nodes. */
+/* Returns whether the reason for the lack of a vote names neither winners nor the current nodes. */
 static bool hides_current_nodes(const struct cause *cause)
 {
-    return cause->rule == RULE_NO_HALF || (cause->vote == VOTE_WITHHELD && !vote_waits_for_data(cause));
+    if (cause->vote == VOTE_WITHHELD)
+        return !vote_waits_for_data(cause);
+    return cause->vote == VOTE_MINORITY || cause->rule == RULE_NO_HALF;
 }
 
 void vote_describe(const struct facts *facts, char *text, size_t size)
@@ -370,10 +381,12 @@ static const char *explain_refusal(enum cause_rule rule)
         return "The cluster was split, and the tie-breaker favoured the other side.";
     case RULE_SCORE:
         return "The cluster was split, and the other side scored higher in connected nodes and heuristics.";
+    case RULE_DISPUTED:
+        return "The nodes disagreed about the membership.";
+    case RULE_NO_HALF:
+        return "No side had half of the nodes.";
     case RULE_SEVERAL:
     case RULE_NO_RIVAL:
-    case RULE_DISPUTED:
-    case RULE_NO_HALF:
     case RULE_PROMISED:
     case RULE_NONE:
     case RULE_OTHER:
@@ -407,7 +420,9 @@ const char *vote_explain_loss(const struct cause *why)
     case VOTE_COROSYNC_HUNG:
         return "corosync did not answer on this node.";
     case VOTE_UNDECIDED:
-        return "The arbiter did not decide before the vote's lease ended.";
+        return "The arbiter had not decided yet.";
+    case VOTE_MINORITY:
+        return "This node's side had fewer than half of the nodes.";
     case VOTE_NOT_REGISTERED:
         return "corosync had dropped the device's registration.";
     case VOTE_NOT_ACCEPTED:

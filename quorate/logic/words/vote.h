@@ -56,6 +56,9 @@ struct unlisted {
 
 struct unlisted vote_unlisted(const struct core_facts *core, const struct cause *cause);
 
+/* Returns whether the arbiter is connected, and has given no verdict on this ring yet. */
+bool vote_is_undecided(const struct cause *cause);
+
 /* Returns whether the arbiter refuses the nodes that could win, because they are stale. */
 bool vote_waits_for_data(const struct cause *cause);
 

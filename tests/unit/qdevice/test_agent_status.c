@@ -128,6 +128,25 @@ TEST(wait_that_the_arbiter_announces_is_counted_down_from_its_message)
     assert_int_equal(fields_number(agent_driver_status(&d).cause, "left_s"), 7);
 }
 
+TEST(minority_says_why_it_casts_no_before_the_arbiter_has_answered)
+{
+    assert_string_equal(agent_driver_status(&d).cause, "vote=undecided");
+    agent_driver_list_nodes(&d, 4);
+    agent_driver_nodelist(&d, "1", 16);
+    assert_string_equal(agent_driver_status(&d).cause, "vote=minority");
+    assert_why("No: this node's partition has fewer than half of the nodes");
+    decide(WIRE_VOTE_NACK, 16, "3 of 4 nodes");
+    assert_string_equal(agent_driver_status(&d).cause, "vote=refused");
+}
+
+TEST(one_of_four_nodes_waits_for_the_arbiter_under_lms)
+{
+    d.config.algorithm = WIRE_ALGORITHM_LMS;
+    agent_driver_list_nodes(&d, 4);
+    agent_driver_reconnect(&d);
+    assert_string_equal(agent_driver_status(&d).cause, "vote=undecided");
+}
+
 static void tell_fields(const char *line)
 {
     d.message.type = WIRE_SET_OPTION_REPLY;

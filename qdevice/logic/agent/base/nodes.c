@@ -19,3 +19,8 @@ uint32_t nodes_other_of_two(const struct agent *a)
         return 0;
     return a->nodes[a->nodes[0].node_id == a->config.node_id ? 1 : 0].node_id;
 }
+
+bool nodes_are_minority(const struct agent *a)
+{
+    return a->config.algorithm == WIRE_ALGORITHM_FFSPLIT && 2 * a->core.members.count < a->config.node_count;
+}

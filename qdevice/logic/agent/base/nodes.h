@@ -16,4 +16,7 @@ bool nodes_half_in_ring(const struct agent *a);
 /* Returns the other node of a two-node cluster; 0 in any other cluster. */
 uint32_t nodes_other_of_two(const struct agent *a);
 
+/* Returns whether the algorithm is ffsplit, and the ring has fewer than half of the nodes. */
+bool nodes_are_minority(const struct agent *a);
+
 #endif

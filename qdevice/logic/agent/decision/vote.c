@@ -18,6 +18,7 @@
 
 #include "qdevice/logic/agent/base/act.h"
 #include "qdevice/logic/agent/base/cast.h"
+#include "qdevice/logic/agent/base/nodes.h"
 #include "qdevice/logic/agent/connection/link.h"
 #include "qdevice/logic/agent/connection/session.h"
 #include "qdevice/logic/agent/reports/request.h"
@@ -184,9 +185,6 @@ void vote_on_message(struct agent *a, const struct wire_message *message)
 
 void vote_on_ring(struct agent *a)
 {
-    bool is_minority =
-        a->config.algorithm == WIRE_ALGORITHM_FFSPLIT && 2 * a->core.members.count < a->config.node_count;
-
     verdict_on_ring(a);
     /*
      * Cast NO at once in the cases where the arbiter would not wait for this node before it gives a rival the
@@ -196,7 +194,7 @@ void vote_on_ring(struct agent *a)
      * the previous ring needed none, or never finished its own wait.
      */
     if ((a->core.in_sync || a->core.quorate) &&
-        (a->cast.vote == AGENT_CAST_NO || a->verdict.vote != WIRE_VOTE_ACK || is_minority))
+        (a->cast.vote == AGENT_CAST_NO || a->verdict.vote != WIRE_VOTE_ACK || nodes_are_minority(a)))
         do_not_wait(a);
     if (!must_confirm(a))
         return;

@@ -7,6 +7,7 @@
 #include "qdevice/logic/agent/status/cause.h"
 
 #include "common/base/cause.h"
+#include "qdevice/logic/agent/base/nodes.h"
 #include "qdevice/logic/agent/rights/election.h"
 #include "qdevice/logic/agent/rights/extended.h"
 #include "qdevice/logic/agent/rights/without_arbiter.h"
@@ -35,7 +36,7 @@ static enum cause_vote vote_code(const struct agent *a, const struct agent_statu
     if (status->verdict == WIRE_VOTE_NACK && (is_connected || a->extended.waits_for == 0))
         return a->extended.waits_for != 0 ? VOTE_WITHHELD : VOTE_REFUSED;
     if (is_connected)
-        return VOTE_UNDECIDED;
+        return nodes_are_minority(a) ? VOTE_MINORITY : VOTE_UNDECIDED;
     return a->problem.is_refusal ? VOTE_DENIED : VOTE_UNREACHABLE;
 }
 
