@@ -19,6 +19,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/bookkeeping/session.c \
 	qnetd/logic/cluster.c \
 	qnetd/logic/decision/delivery.c \
+	qnetd/logic/decision/explanation.c \
 	qnetd/logic/decision/presence.c \
 	qnetd/logic/decision/services.c \
 	qnetd/logic/grant_record.c \

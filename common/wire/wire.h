@@ -119,6 +119,9 @@ enum wire_tlv {
      * NODE_NAME (text, at most WIRE_NODE_NAME_SIZE_MAX bytes), in INIT, is the node's name in corosync.conf.
      * It is only for status.
      *
+     * REASON and FIELDS, in an unsolicited ASK_FOR_VOTE_REPLY with NO_CHANGE, replace the explanation of the
+     * verdict in force. That is only for status.
+     *
      * WEIGHT (u64) is the weight of the node's services. A value above WIRE_WEIGHT_MAX means unknown. A
      * membership list has the weight from before its ring formed, which decisions use. SET_OPTION has the
      * present weight, which is only for status.

@@ -43,6 +43,13 @@ bool cluster_refuses_stale(const struct cluster *cluster)
     return cluster->agreement.stale_waits && !cluster->durable.failed;
 }
 
+enum cause_wait cluster_awaited(const struct cluster *cluster)
+{
+    if (cluster->phase == CLUSTER_UNSTABLE)
+        return WAIT_REPORTS;
+    return cluster->phase == CLUSTER_WAITING ? cluster->waiting_code : WAIT_DISK;
+}
+
 void cluster_add_current(const struct cluster *cluster, char line[FIELDS_SIZE])
 {
     const struct freshness *freshness = &cluster->agreement.freshness;
@@ -83,6 +90,11 @@ static bool in_winning_partition(const struct cluster *cluster, const struct mem
 bool member_is_winner(const struct cluster *cluster, const struct member *member)
 {
     return member_is_reporting(cluster, member) && in_winning_partition(cluster, member);
+}
+
+bool member_has_current_verdict(const struct member *member)
+{
+    return member->vote.verdict != WIRE_VOTE_UNDEFINED && member_has_verdict(member, member->vote.verdict);
 }
 
 bool member_has_verdict(const struct member *member, enum wire_vote vote)

@@ -107,6 +107,8 @@ struct member_vote {
     bool knows_of_dispute;
     /* Several partitions were reporting when the newest verdict was sent. */
     bool knows_of_split;
+    /* A hash of the explanation that the device was last given (explanation.c). */
+    uint64_t explanation;
     /* A hash of what the device was last told about the other nodes (presence.c). */
     uint64_t presence;
     /* When another connection last tried to join with this node ID, or 0 if none has. */
@@ -395,6 +397,9 @@ uint32_t cluster_count_off(const struct cluster *cluster);
 /* Returns whether "stale_node: wait" is in force. */
 bool cluster_refuses_stale(const struct cluster *cluster);
 
+/* Returns what the arbiter waits for. Valid only while cluster->waiting_for says the same in words. */
+enum cause_wait cluster_awaited(const struct cluster *cluster);
+
 /* Adds the fields "since" and "current" to `line`, if some configured node is stale. */
 void cluster_add_current(const struct cluster *cluster, char line[FIELDS_SIZE]);
 
@@ -411,6 +416,9 @@ bool member_is_reporting(const struct cluster *cluster, const struct member *mem
 
 /* Returns whether this member reports what the winning partition reports. */
 bool member_is_winner(const struct cluster *cluster, const struct member *member);
+
+/* Returns whether the member was sent a verdict for its present ring, and is not owed a new one. */
+bool member_has_current_verdict(const struct member *member);
 
 /* Returns whether the member was sent this vote for its present ring, and is not owed a new verdict. */
 bool member_has_verdict(const struct member *member, enum wire_vote vote);

@@ -475,13 +475,6 @@ static json_t *overview_node(const struct status_source *source, const struct cl
     return row;
 }
 
-static enum cause_wait awaited(const struct cluster *cluster)
-{
-    if (cluster->phase == CLUSTER_UNSTABLE)
-        return WAIT_REPORTS;
-    return cluster->phase == CLUSTER_WAITING ? cluster->waiting_code : WAIT_DISK;
-}
-
 /* Returns the verdict's cause, or what the cluster waits for, as fields. */
 static json_t *overview_cause(const struct status_source *source, const struct cluster *cluster)
 {
@@ -491,7 +484,7 @@ static json_t *overview_cause(const struct status_source *source, const struct c
     if (cluster->waits_for != 0)
         fields_add(cause, "%s peers=%u", cluster->verdict.cause, cluster->waits_for);
     else if (cluster->waiting_for[0] != '\0')
-        fields_add(cause, "wait=%s", cause_wait_names[awaited(cluster)]);
+        fields_add(cause, "wait=%s", cause_wait_names[cluster_awaited(cluster)]);
     else
         fields_add(cause, "%s", cluster->verdict.cause);
     if ((cluster_refuses_stale(cluster) || cluster->winner.count == 0) && !cluster->waits_for_data)

@@ -272,8 +272,10 @@ static void on_sent(struct world *world, struct world_conn *conn, const uint8_t 
         if (!world->timed) /* omit the automatic echoes while time passes */
             note(world, "echo %s", conn->label);
         break;
-    case WIRE_NODE_LIST_REPLY:
     case WIRE_ASK_FOR_VOTE_REPLY:
+        note_vote(world, conn, decoded.seq == 0 ? "notice" : reply_word(decoded.u.vote.vote));
+        break;
+    case WIRE_NODE_LIST_REPLY:
     case WIRE_HEURISTICS_CHANGE_REPLY:
         note_vote(world, conn, reply_word(decoded.u.vote.vote));
         break;

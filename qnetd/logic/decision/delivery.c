@@ -36,6 +36,7 @@
 #include "qnetd/logic/bookkeeping/registry.h"
 #include "qnetd/logic/bookkeeping/session.h"
 #include "qnetd/logic/cluster.h"
+#include "qnetd/logic/decision/explanation.h"
 #include "qnetd/logic/decision/presence.h"
 #include "qnetd/logic/decision/services.h"
 #include "qnetd/logic/lease.h"
@@ -95,12 +96,7 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
     message->seq = ++member->vote.seq;
     message->u.vote.vote = vote;
     message->u.vote.ring_id = member->reported.ring;
-    if (member->has_lease) {
-        message->present |= WIRE_HAS_REASON;
-        message->u.vote.reason.data = (const uint8_t *)cluster->verdict.reason;
-        message->u.vote.reason.size = strlen(cluster->verdict.reason);
-        wire_set_fields(message, cluster->verdict.cause);
-    }
+    explanation_add_verdict(cluster, member, message);
     extended_add_to(a, cluster, member, message);
     arrival_on_verdict(member, vote);
     member->vote.verdict = vote;
@@ -183,6 +179,7 @@ static void conclude(struct arbiter *a, struct cluster *cluster)
     agreement_announce(a, cluster);
     services_announce(a, cluster);
     presence_announce(a, cluster);
+    explanation_announce(a, cluster);
     schedule(a, cluster);
 }
 

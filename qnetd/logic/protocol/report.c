@@ -10,7 +10,6 @@
 #include "qnetd/logic/protocol/report.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/alloc.h"
 #include "qnetd/logic/algorithms/verdict.h"
@@ -18,6 +17,7 @@
 #include "qnetd/logic/bookkeeping/session.h"
 #include "qnetd/logic/cluster.h"
 #include "qnetd/logic/decision/delivery.h"
+#include "qnetd/logic/decision/explanation.h"
 #include "qnetd/logic/decision/presence.h"
 #include "qnetd/logic/decision/services.h"
 #include "qnetd/logic/protocol/confirm_off.h"
@@ -26,12 +26,6 @@
 #include "qnetd/logic/rules/incumbent.h"
 #include "qnetd/logic/rules/view.h"
 
-static bool has_current_verdict(const struct member *member)
-{
-    return member->vote.verdict != WIRE_VOTE_UNDEFINED && !member->vote.is_due &&
-           wire_ring_id_equal(member->vote.ring, member->reported.ring);
-}
-
 static const struct algorithm *algorithm_of(const struct session *session)
 {
     return &algorithm_table[session->cluster->algorithm];
@@ -39,30 +33,11 @@ static const struct algorithm *algorithm_of(const struct session *session)
 
 /* ---- replies ---- */
 
-/* Returns why this member has the vote, does not have it, or does not have it yet. */
-static const char *reason_for(const struct cluster *cluster, const struct member *member)
-{
-    bool undecided = cluster->phase == CLUSTER_UNSTABLE && !has_current_verdict(member);
-    bool waits = undecided || member_awaits_ack(cluster, member);
-
-    return waits && cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason;
-}
-
-static void describe_wait(const struct arbiter *a, const struct cluster *cluster, char fields[FIELDS_SIZE])
-{
-    if (cluster->phase == CLUSTER_WAITING)
-        fields_add(fields, "wait=%s", cause_wait_names[cluster->waiting_code]);
-    if (cluster->waiting_until_ms != ARBITER_NEVER && cluster->waiting_until_ms > a->now_ms)
-        fields_add(fields, "wait_ms=%u", (uint32_t)(cluster->waiting_until_ms - a->now_ms));
-}
-
 static void reply_vote(struct arbiter *a, struct session *session, enum wire_type type,
                        const struct wire_message *request, enum wire_vote vote)
 {
-    const struct cluster *cluster = session->cluster;
     struct member *member = session->member;
     struct wire_message *reply = &a->reply;
-    const char *reason = reason_for(cluster, member);
     char wait[FIELDS_SIZE] = "";
 
     reply->type = type;
@@ -78,12 +53,7 @@ static void reply_vote(struct arbiter *a, struct session *session, enum wire_typ
         reply->present |= WIRE_HAS(WIRE_TLV_HEURISTICS);
         reply->u.vote.heuristics = request->u.heuristics_change.heuristics;
     }
-    if (member->has_lease && reason[0] != '\0') {
-        reply->present |= WIRE_HAS_REASON;
-        reply->u.vote.reason = (struct wire_bytes){(const uint8_t *)reason, strlen(reason)};
-        describe_wait(a, cluster, wait);
-        wire_set_fields(reply, reason == cluster->verdict.reason ? cluster->verdict.cause : wait);
-    }
+    explanation_add(a, session->cluster, member, reply, wait);
     member->vote.latest = vote;
     emit_message(a, session, reply);
 }
@@ -97,7 +67,7 @@ static enum wire_vote current_vote(const struct session *session)
         return WIRE_VOTE_ACK;
     if (!member_is_reporting(session->cluster, member))
         return WIRE_VOTE_ASK_LATER;
-    if (!has_current_verdict(member))
+    if (!member_has_current_verdict(member))
         return WIRE_VOTE_WAIT_FOR_REPLY;
     return algorithm_of(session)->pushes_votes ? WIRE_VOTE_NO_CHANGE : member->vote.verdict;
 }
@@ -262,8 +232,8 @@ static void on_membership(struct arbiter *a, struct session *session, const stru
 static void on_quorum(struct arbiter *a, struct session *session, const struct wire_message *message)
 {
     struct member *member = session->member;
-    bool told_nack =
-        has_current_verdict(member) && member->vote.verdict == WIRE_VOTE_NACK && !member->vote.unconfirmed;
+    bool told_nack = member_has_current_verdict(member) && member->vote.verdict == WIRE_VOTE_NACK &&
+                     !member->vote.unconfirmed;
     bool was_quorate = member->reported.has_quorum && member->reported.quorate;
 
     member->reported.has_quorum = true;
@@ -379,6 +349,8 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
     reply->u.set_option.heartbeat_ms = member->heartbeat_ms;
     reply->u.set_option.keep_active_partition = member->reported.keep_active_partition;
     emit_message(a, session, reply);
-    if ((message->present & WIRE_HAS_FIELDS) != 0)
+    if ((message->present & WIRE_HAS_FIELDS) != 0) {
         presence_on_report(a, session, message->fields);
+        explanation_announce(a, session->cluster);
+    }
 }

@@ -138,7 +138,7 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
     SAY(f->what, "In cluster %s, no connected node has this arbiter's vote.", name.text);
     served_reason(f->subject.cluster, reason, sizeof(reason));
     words_continue(f->evidence, sizeof(f->evidence), reason);
-    if (served_current(f->subject.cluster).count > 0) {
+    if (served_current(f->subject.cluster).count > 0 && f->subject.cluster->cause.rule != RULE_DISPUTED) {
         SAY(f->short_remedy, "Run `quorate` on a running node before you start another.");
         remedy_add(f, "Before you start another node, run `quorate` on one that is connected. It says how to "
                       "go on without losing data.");

@@ -147,6 +147,38 @@ TEST(one_of_four_nodes_waits_for_the_arbiter_under_lms)
     assert_string_equal(agent_driver_status(&d).cause, "vote=undecided");
 }
 
+static const char *notify(const char *reason, const char *cause)
+{
+    d.message.type = WIRE_ASK_FOR_VOTE_REPLY;
+    d.message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_VOTE) |
+                        WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_REASON;
+    d.message.seq = 0;
+    d.message.u.vote = (struct wire_vote_message){
+        .vote = WIRE_VOTE_NO_CHANGE, .ring_id = {1, 12}, .reason = {(const uint8_t *)reason, strlen(reason)}};
+    wire_set_fields(&d.message, cause);
+    return agent_driver_message(&d);
+}
+
+TEST(notice_changes_the_explanation_and_nothing_else)
+{
+    decide(WIRE_VOTE_NACK, 12, "node 2 gets the vote");
+    assert_string_equal(notify("nobody gets the vote", "rule=no_half"), "");
+    assert_string_equal(agent_driver_status(&d).cause, "vote=refused rule=no_half");
+    offer(100);
+    assert_string_equal(notify("no rival reports", "rule=no_rival"), "");
+    assert_string_equal(agent_driver_status(&d).cause, "vote=granted extended_s=100 rule=no_rival");
+}
+
+TEST(refused_node_that_only_waits_for_another_vote_to_end_is_undecided)
+{
+    decide(WIRE_VOTE_NACK, 12, "node 2 gets the vote");
+    notify("node 2 may hold a vote", "wait=other_vote wait_ms=4000");
+    assert_string_equal(agent_driver_status(&d).cause,
+                        "vote=undecided left_s=4 wait=other_vote wait_ms=4000");
+    assert_why("No: the arbiter has not decided yet (node 2 may hold a vote)");
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+}
+
 static void tell_fields(const char *line)
 {
     d.message.type = WIRE_SET_OPTION_REPLY;

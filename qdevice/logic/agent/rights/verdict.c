@@ -7,6 +7,7 @@
 
 #include <sys/param.h>
 
+#include "common/base/cause.h"
 #include "common/base/printable.h"
 #include "qdevice/logic/agent/base/act.h"
 
@@ -15,6 +16,19 @@
 bool verdict_is_current(const struct agent *a)
 {
     return a->verdict.vote != WIRE_VOTE_UNDEFINED && wire_ring_id_equal(a->verdict.ring, a->core.ring);
+}
+
+/*
+ * A refused node that has become the winner keeps its NACK until the ACK can be sent. Meanwhile, the arbiter
+ * explains what it waits for, and names no rule. The waits for an absent node are themselves refusals.
+ */
+bool verdict_is_refusal(const struct agent *a)
+{
+    enum cause_wait wait = a->verdict.reason[0] != '\0' ? cause_read(a->verdict.cause).wait : WAIT_NONE;
+
+    if (!verdict_is_current(a) || a->verdict.vote != WIRE_VOTE_NACK)
+        return false;
+    return wait == WAIT_NONE || wait == WAIT_EXTENDED_LEASE || wait == WAIT_NO_RECORD || wait == WAIT_STALE;
 }
 
 /*

@@ -11,6 +11,9 @@
 /* Returns whether there is a verdict for the present ring. */
 bool verdict_is_current(const struct agent *a);
 
+/* Returns whether that verdict is NACK, and the arbiter is not about to change it. Only for status. */
+bool verdict_is_refusal(const struct agent *a);
+
 /* Returns when the lease of the last verdict ends, whether that was ACK or NACK. */
 uint64_t verdict_lease_until_ms(const struct agent *a);
 

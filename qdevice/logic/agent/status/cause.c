@@ -10,6 +10,7 @@
 #include "qdevice/logic/agent/base/nodes.h"
 #include "qdevice/logic/agent/rights/election.h"
 #include "qdevice/logic/agent/rights/extended.h"
+#include "qdevice/logic/agent/rights/verdict.h"
 #include "qdevice/logic/agent/rights/without_arbiter.h"
 
 static enum cause_vote vote_code(const struct agent *a, const struct agent_status *status)
@@ -33,7 +34,7 @@ static enum cause_vote vote_code(const struct agent *a, const struct agent_statu
         return is_connected ? VOTE_GRANTED : VOTE_ON_LEASE;
     if (a->core.hung)
         return VOTE_COROSYNC_HUNG;
-    if (status->verdict == WIRE_VOTE_NACK && (is_connected || a->extended.waits_for == 0))
+    if (verdict_is_refusal(a) && (is_connected || a->extended.waits_for == 0))
         return a->extended.waits_for != 0 ? VOTE_WITHHELD : VOTE_REFUSED;
     if (is_connected)
         return nodes_are_minority(a) ? VOTE_MINORITY : VOTE_UNDECIDED;

@@ -97,7 +97,7 @@ void explain_own_vote(const struct agent *a, char *text, size_t size)
         snprintf(
             text, size,
             "No: corosync does not answer; the device stays disconnected from the arbiter until it does");
-    else if (verdict_is_current(a) && a->verdict.vote == WIRE_VOTE_NACK)
+    else if (verdict_is_refusal(a))
         explain_refusal(a, reason, text, size);
     else if (a->link.state == AGENT_READY && nodes_are_minority(a))
         snprintf(text, size, "No: this node's partition has fewer than half of the nodes");

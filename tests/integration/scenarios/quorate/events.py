@@ -11,6 +11,7 @@ import pytest
 from lab.programs import program
 from lab.doctor import add_hook, findings, own_etc, quorate
 from lab.serve import Serve
+from lab.services import wait_says
 from lab.wait import wait_for
 
 from .. import ANY_MIX
@@ -119,6 +120,23 @@ def test_events_without_serve__our_device_records_the_loss_of_quorum(lab):
     assert "n2 lost quorum. n1 was missing." in evidence and "regained quorum after" in evidence, evidence
     evidence = _found(two, "vote_losses")["evidence"]
     assert ("tie-breaker" if lab.arbiter_flavour == "ours" else "decided against") in evidence
+
+
+def test_refused_minority__says_why_and_follows_events(lab):
+    """n4 loses its LAN. Its log does not blame the arbiter, and its status follows the others' shutdown."""
+    lab.arbiter()
+    cluster = lab.cluster(nodes=4)
+    one, two, three, four = cluster.nodes.values()
+    cluster.partition([1, 2, 3], [4])
+    cluster.wait_quorate([1, 2, 3], not_quorate=[4])
+    wait_says(four, "voted for n1, n2 and n3")
+    log = wait_says(four, "n4 lost the arbiter's vote", command="log")
+    assert "fewer than half of the nodes" in log or "was the majority" in log, log
+    one.stop()
+    wait_says(four, "voted for n2 and n3")
+    two.stop()
+    three.stop()
+    wait_says(four, "voted for nobody")
 
 
 @pytest.mark.ci
