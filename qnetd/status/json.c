@@ -447,6 +447,25 @@ static uint32_t partition_of(const struct cluster *cluster, const struct member 
 }
 
 /*
+ * Returns whether a connected node has the vote, or whether an absent node's vote may still count. A
+ * connected node's grant does not show that: to be safe, the arbiter also counts nodes that only may have a
+ * vote, such as every node during the startup grace period.
+ */
+static bool has_vote(const struct member *member)
+{
+    bool has_lost_quorum = member->reported.has_quorum && !member->reported.quorate;
+
+    if (member->conn == 0)
+        return member->grant.state != GRANT_NONE;
+    if (member_has_current_verdict(member))
+        return member->vote.verdict == WIRE_VOTE_ACK;
+    /* While a node waits for its verdict, an earlier vote goes on counting for a while. */
+    if (member->vote.verdict == WIRE_VOTE_UNDEFINED)
+        return member->claim == WIRE_CLAIM_SOLE_HOLDER && !has_lost_quorum;
+    return member->vote.verdict == WIRE_VOTE_ACK && !has_lost_quorum;
+}
+
+/*
  * Returns one node as a row, which quorate/gather/arbiter.c reads: [ID, name, address, connected, vote,
  * extended lease, partition, last contact, before restart, certificate expiry, stopped cleanly] Times are in
  * seconds. Objects with ten keys each made `quorate` several times slower on a large arbiter. `cluster` is
@@ -465,7 +484,7 @@ static json_t *overview_node(const struct status_source *source, const struct cl
     q_json_append(&row, json_string(node->name != NULL ? node->name : ""));
     q_json_append(&row, json_string(node->address));
     q_json_append(&row, json_boolean(is_connected));
-    q_json_append(&row, json_boolean(member != NULL && member->grant.state != GRANT_NONE));
+    q_json_append(&row, json_boolean(member != NULL && has_vote(member)));
     q_json_append(&row, number(extended_s));
     q_json_append(&row, number(partition_of(cluster, member, node->id)));
     q_json_append(&row, json_integer(contact_s));

@@ -260,6 +260,41 @@ TEST(json_overview_names_the_current_nodes_while_nobody_has_the_vote)
     json_decref(entry);
 }
 
+static bool overview_has_vote(size_t index)
+{
+    json_t *entry = overview();
+    bool has_vote = json_is_true(json_array_get(json_array_get(json_object_get(entry, "nodes"), index), 4));
+
+    json_decref(entry);
+    return has_vote;
+}
+
+TEST(json_overview_gives_no_vote_to_a_node_that_waits_for_the_grace_period)
+{
+    struct arbiter_settings logic;
+
+    arbiter_settings_default(&logic);
+    logic.tls = WIRE_TLS_UNSUPPORTED;
+    driver_fini(&driver);
+    driver_init_with(&driver, &logic, false);
+    source.arbiter = driver.arbiter;
+    driver_join(&driver, 1, 1, WIRE_ALGORITHM_FFSPLIT, "1,2");
+    driver_membership(&driver, 1, "1", 1, 8, WIRE_HEURISTICS_UNDEFINED);
+    assert_int_equal(arbiter_first_cluster(driver.arbiter)->waiting_code, WAIT_GRACE_PERIOD);
+    assert_false(overview_has_vote(0));
+}
+
+TEST(json_overview_gives_no_vote_to_a_node_that_was_refused_or_has_lost_quorum_while_waiting)
+{
+    two_nodes_with_votes();
+    driver_membership(&driver, 1, "1", 1, 0x22, WIRE_HEURISTICS_UNDEFINED);
+    driver_membership(&driver, 2, "2", 2, 0x22, WIRE_HEURISTICS_UNDEFINED);
+    assert_true(overview_has_vote(0)); /* votequorum still counts the vote for the previous ring */
+    assert_false(overview_has_vote(1));
+    driver_quorum(&driver, 1, "1", false);
+    assert_false(overview_has_vote(0));
+}
+
 TEST(json_overview_lists_the_nodes_of_each_cluster)
 {
     struct roster_arrival arrival = {{(const uint8_t *)"C", 1}, 2, "n2", "10.0.0.2:1", .is_verified = true};
