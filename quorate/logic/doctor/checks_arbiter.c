@@ -26,7 +26,7 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
     } else {
         f->is_planned = arbiter->was_stopped;
         SAY(f->title, f->is_planned ? "The arbiter was shut down" : "The arbiter is not running");
-        SAY(f->what, "corosync-qnetd is not running on this host, so its clusters have no third vote. "
+        SAY(f->what, "corosync-qnetd is not running on this host, so its clusters lack its vote. "
                      "Those whose nodes all see each other keep quorum.");
         SAY(f->short_what, "Clusters whose nodes all see each other keep quorum.");
         if (!arbiter->has_data_dir)
@@ -164,7 +164,7 @@ bool check_clusters_split(const struct facts *facts, struct finding *f)
 
     (void)facts;
     describe_cluster(f);
-    SAY(f->what, "Cluster %s is split: its nodes reach this arbiter, but not each other.", name.text);
+    SAY(f->what, "Cluster %s is split: some of its nodes reach this arbiter, but not each other.", name.text);
     SAY(f->short_remedy, "Check the network between the nodes.");
     remedy_add(f,
                "Repair the network between the nodes of %s. To see which link is down, run `quorate doctor` "

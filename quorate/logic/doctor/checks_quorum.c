@@ -440,7 +440,8 @@ bool check_node_missing(const struct facts *facts, struct finding *f)
         SAY(f->what, "%s was shut down.", name);
         SAY(f->short_what, "The cluster runs without it.");
     } else {
-        SAY(f->title, NODE_HAS_CRASHED, name);
+        /* A node that corosync has never seen may have been shut down cleanly. */
+        SAY(f->title, f->subject.node->is_unseen ? "%s is missing" : NODE_HAS_CRASHED, name);
         SAY(f->what, "%s is missing.", name);
         SAY(f->short_what, "This node has no contact with it.");
     }

@@ -170,7 +170,8 @@ void start_order_say_briefly(const struct facts *facts, struct finding *f)
     const struct sides sides = find_sides(facts);
 
     if (sides.is_stale && vote_waits_for_data(&facts->device.cause))
-        SAY(f->short_what, "The arbiter waits for %s, which may have newer data.", sides.current.text);
+        SAY(f->short_what, "The arbiter waits for %s, which may have newer data.",
+            words_any_in_field(&facts->core, stale_record(facts), "current").text);
     else if (sides.is_stale)
         SAY(f->short_what, "%s may have newer data.", sides.current.text);
     else

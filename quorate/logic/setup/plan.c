@@ -449,7 +449,12 @@ static void add_stale_rule(const struct facts *after, enum conf_action action, c
     if (stale_rule_blocker(after) != NULL) /* a warning follows */
         return;
     stale_add_rule(after, rule, sizeof(rule));
-    if (facts_conf_stale_waits(&after->file))
+    if (facts_conf_stale_waits(&after->file) && facts_count_configured(&after->core) > 2)
+        words_continue(
+            rule, sizeof(rule),
+            "The price of stale_node: wait is that one of the nodes which had quorum last has to start "
+            "again. If all of those are dead, the others need `quorate confirm-off`.");
+    else if (facts_conf_stale_waits(&after->file))
         words_continue(rule, sizeof(rule),
                        "The price of stale_node: wait is that the node which stopped last has to start "
                        "again. If it is dead, the others need `quorate confirm-off`.");

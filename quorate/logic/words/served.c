@@ -150,14 +150,20 @@ struct words served_voting(const struct cluster_facts *cluster)
     return name_nodes(cluster, is_voting);
 }
 
-static struct words name_field(const struct cluster_facts *cluster, const char *fields, const char *key)
+static struct words join_field(const struct cluster_facts *cluster, const char *fields, const char *key,
+                               const char *conjunction)
 {
     const char *ids = fields_find(fields, key);
     struct word_list list = {0};
 
     for (uint32_t id; (id = fields_next_id(&ids)) != 0;)
         words_list_add(&list, served_name(cluster, id).text);
-    return words_list(&list, "and");
+    return words_list(&list, conjunction);
+}
+
+static struct words name_field(const struct cluster_facts *cluster, const char *fields, const char *key)
+{
+    return join_field(cluster, fields, key, "and");
 }
 
 struct words served_current(const struct cluster_facts *cluster)
@@ -196,7 +202,7 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
         words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
     if (voting.count > 0 && fields_find(cluster->cause.line, "current") != NULL)
         words_add(text, size, " Other nodes get no vote until they have rejoined %s.",
-                  served_current(cluster).text);
+                  join_field(cluster, cluster->cause.line, "current", "or").text);
 }
 
 bool served_waits_for_absent(const struct cluster_facts *cluster)
@@ -243,7 +249,9 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
         add_wait(cause, text, size);
     } else if (cluster->state == CLUSTER_SPLIT && fields_find(cause->line, "losers") != NULL &&
                cluster->voting < cluster->connected) {
-        vote_add_winners(cause->rule, name_nodes(cluster, is_voting).text, cluster->voting, text, size);
+        struct words winners = name_field(cluster, cause->line, "winners");
+
+        vote_add_winners(cause->rule, winners.text, winners.count, text, size);
     } else if (cause->rule == RULE_NO_HALF || cause->rule == RULE_DISPUTED) {
         vote_add_winners(cause->rule, "", 0, text, size);
     }

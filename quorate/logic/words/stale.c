@@ -64,7 +64,7 @@ const char *stale_rule_blocker(const struct facts *facts)
 
 void stale_add_rule(const struct facts *facts, char *text, size_t size)
 {
-    struct words current = words_field(&facts->core, facts->device.presence, "current");
+    struct words current = words_any_in_field(&facts->core, facts->device.presence, "current");
     char rule[FACTS_WHY_SIZE] = "";
 
     if (!facts->device.connected || stale_rule_blocker(facts) != NULL)

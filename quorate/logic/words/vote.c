@@ -158,8 +158,8 @@ static void add_decision(const struct core_facts *core, const struct cause *caus
     bool has_winner = memchr(decision->wins, true, core->node_count) != NULL;
 
     /*
-     * On the winning side, say "has split". Winners are not told when the losers are switched off, so the
-     * split may be over.
+     * On the winning side, say "has split". The losers may have been switched off, which the arbiter notices
+     * only after some seconds.
      */
     if (has_winner && decision->loser_count > 0)
         words_add(text, size, "%s ",
@@ -319,7 +319,7 @@ void vote_sentence(const struct core_facts *core, const struct cause *cause, cha
     /* Do not say that a node may be running if it was shut down. */
     if (vote == VOTE_PROMISED && peer != NULL && peer->left_without_device)
         vote = VOTE_PROMISED_TO_MEMBER;
-    add_vote(vote, peers.count > 0 ? peers.text : "the other node", text, size);
+    add_vote(vote, peers.count > 0 ? peers.text : "another node", text, size);
     if (vote != VOTE_MINORITY) /* the end of the wait would not give it the vote */
         vote_add_wait(cause, text, size);
     if (fields_find(cause->line, "left_s") != NULL)

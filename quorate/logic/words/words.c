@@ -160,7 +160,7 @@ struct words words_nodes(const struct core_facts *core, bool (*wanted)(const str
     return words_chosen(core, chosen, "and");
 }
 
-struct words words_field(const struct core_facts *core, const char *fields, const char *key)
+static struct word_list list_field(const struct core_facts *core, const char *fields, const char *key)
 {
     const char *ids = fields_find(fields, key);
     struct word_list list = {0};
@@ -172,7 +172,21 @@ struct words words_field(const struct core_facts *core, const char *fields, cons
         SAY(number, "node %" PRIu32, id);
         words_list_add(&list, node != NULL ? node->name : number);
     }
+    return list;
+}
+
+struct words words_field(const struct core_facts *core, const char *fields, const char *key)
+{
+    struct word_list list = list_field(core, fields, key);
+
     return words_list(&list, "and");
+}
+
+struct words words_any_in_field(const struct core_facts *core, const char *fields, const char *key)
+{
+    struct word_list list = list_field(core, fields, key);
+
+    return words_list(&list, "or");
 }
 
 bool words_is_plain(const char *name)

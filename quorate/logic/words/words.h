@@ -67,6 +67,9 @@ struct words words_chosen(const struct core_facts *core, const bool *chosen, con
 /* Lists the nodes whose IDs are in a field (common/base/fields.h). They need not be in the node list. */
 struct words words_field(const struct core_facts *core, const char *fields, const char *key);
 
+/* Lists the same nodes with "or". */
+struct words words_any_in_field(const struct core_facts *core, const char *fields, const char *key);
+
 /* Returns whether a name needs no quotes, neither in a sentence nor for a shell. */
 bool words_is_plain(const char *name);
 
