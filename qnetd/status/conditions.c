@@ -155,7 +155,8 @@ void status_review_clusters(const struct status_source *source)
         "was removed, disable corosync and corosync-qdevice there",
         removed->node_id, shrunk->label, removed->peer);
     condition_update(unprotected != NULL, CONDITION_STALE_RULE, LOG_NOTICE,
-                     "In cluster \"%s\", stale_node: wait is not in force. Run quorate doctor on its nodes",
+                     "In cluster \"%s\", stale_node: wait is not in force. Run quorate doctor on a node that "
+                     "has Quorate's device",
                      unprotected->label);
     condition_update(late != NULL, CONDITION_VOTE_TOO_LATE, LOG_NOTICE, "In cluster \"%s\", %s", late->label,
                      late->warning);

@@ -171,7 +171,7 @@ static void on_forget(void *context, const struct control_request *request, stru
         reply->error =
             "This arbiter does not remember a cluster of that name. Run quorate to see its clusters";
     else if (cluster->connections > 0)
-        reply->error = "Nodes of that cluster are connected. Run quorate leave on its nodes first";
+        reply->error = "Nodes of that cluster are connected. Remove the arbiter from that cluster first";
     if (reply->error != NULL)
         return;
     /* The name is printable, or the cluster would not have been remembered. */

@@ -26,7 +26,7 @@ const char *status_refusals(const struct status_source *source, char text[STATUS
     plural = count == 1 ? " was" : "s were";
     snprintf(text, STATUS_WARNING_SIZE,
              "%u%s client%s refused in the last %d minutes because of their certificates, most recently %s "
-             "(%s): on that node, quorate doctor shows what to do",
+             "(%s): see the log of corosync-qdevice on that node",
              count, count == REFUSALS_MAX ? " or more" : "", plural, REFUSALS_KEPT_MS / 60000, newest->host,
              newest->why);
     return text;

@@ -130,7 +130,8 @@ static void announce_leaving(const struct change *change)
     control_ask(DEVICE_SOCKET, request, strlen(request), ANNOUNCE_MS, &answer);
     if (change->request.action == CONF_LEAVE &&
         (answer.outcome != CONTROL_OK || !change->old_device.is_connected))
-        puts("This node cannot tell the arbiter. If that misses the cluster, run quorate forget there.");
+        puts("This node cannot tell the arbiter. If that is Quorate's and misses the cluster, run quorate "
+             "forget there.");
     control_answer_fini(&answer);
 }
 

@@ -223,7 +223,7 @@ static bool warn(const struct plan *plan)
     }
     if (is_risky)
         puts("A node that depends on that vote loses quorum. To avoid that, first remove the node from\n"
-             "its cluster, or run quorate leave on all nodes.");
+             "its cluster, or remove the arbiter from that cluster.");
     if (plan->roster != NULL && (is_served || json_object_get(plan->status, "group") == NULL))
         return is_risky;
     printf("Warning: %s, so running nodes may still need these certificates.\n",

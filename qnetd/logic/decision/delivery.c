@@ -502,7 +502,7 @@ static void refuse_rivals(struct cluster *cluster, const struct view *view, stru
         stale_explain_refusal(cluster, verdict);
     } else {
         cluster->waits_for = holder->node_id;
-        extended_explain_refusal(holder, verdict);
+        extended_explain_refusal(cluster, holder, verdict);
     }
 }
 

@@ -330,15 +330,28 @@ const struct member *extended_find_blocker(const struct cluster *cluster, const 
     return holder;
 }
 
-void extended_explain_refusal(const struct member *holder, struct verdict *verdict)
+/* Returns whether a connected node has upstream's device, and so may lack the quorate command. */
+static bool has_upstream_device(const struct cluster *cluster)
 {
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->conn != 0 && !m->has_state)
+            return true;
+    return false;
+}
+
+void extended_explain_refusal(const struct cluster *cluster, const struct member *holder,
+                              struct verdict *verdict)
+{
+    const char *command = has_upstream_device(cluster)
+                              ? "the arbiter: corosync-qnetd-tool -c CLUSTER --confirm-off"
+                              : "a waiting node: quorate confirm-off";
+
     fields_add(verdict->cause, "wait=%s",
                cause_wait_names[holder->grant.number == 0 ? WAIT_NO_RECORD : WAIT_EXTENDED_LEASE]);
     snprintf(verdict->reason, sizeof(verdict->reason),
-             "%snode %u may still be running with an extended lease. If it is off, run on a waiting node: "
-             "quorate confirm-off %u",
+             "%snode %u may still be running with an extended lease. If it is off, run on %s %u",
              holder->grant.number == 0 ? "the arbiter is new or has lost its records, so " : "",
-             holder->node_id, holder->node_id);
+             holder->node_id, command, holder->node_id);
 }
 
 /* ---- offering leases ---- */

@@ -74,7 +74,8 @@ bool extended_excludes(const struct cluster *cluster, const struct member *holde
 const struct member *extended_find_blocker(const struct cluster *cluster, const struct member *member);
 
 /* Fills in the reason and the cause of a verdict that refuses everybody because of this holder's lease. */
-void extended_explain_refusal(const struct member *holder, struct verdict *verdict);
+void extended_explain_refusal(const struct cluster *cluster, const struct member *holder,
+                              struct verdict *verdict);
 
 /* Returns when an extended lease that has been put off may begin, or ARBITER_NEVER. */
 uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);

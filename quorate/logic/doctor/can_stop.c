@@ -74,7 +74,9 @@ static void consider_services(const struct facts *facts, const struct node_facts
     if (answer != CAN_STOP_YES) {
         object(advice, answer, why.text);
     } else if (may_run_unseen_services(facts, node)) {
-        SAY(why.text, "This node cannot see which services run on %s. Run `quorate can-stop` there.",
+        SAY(why.text,
+            "This node cannot see which services run on %s. Run `quorate can-stop` there, if it is "
+            "installed.",
             node->name);
         object(advice, CAN_STOP_UNKNOWN, why.text);
     } else if (advice->answer == CAN_STOP_YES) {
@@ -215,7 +217,7 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
         *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate can-stop"};
         SAY(advice->text,
             "Unknown. This node is not connected to the arbiter, which may make the others wait for quorum. "
-            "To find out, run `quorate can-stop %s` on another node.",
+            "To find out, run `quorate can-stop %s` on another node where it is installed.",
             words_shell(node->name).text);
     }
     SAY(advice->quorum, "%s", strchr(advice->text, ' ') + 1);
@@ -258,7 +260,8 @@ static void consider_clusters(const struct arbiter_facts *arbiter, struct stop_a
             continue;
         SAY(why, "A cluster %s on this arbiter. ", answer == CAN_STOP_NO ? "depends" : "may depend");
         served_describe(&arbiter->clusters[i], why, sizeof(why));
-        SAY(why, " To see how long it would last, run `quorate can-stop arbiter` on one of its nodes.");
+        SAY(why, " To see how long it would last, run `quorate can-stop arbiter` on a node where it is "
+                 "installed.");
         object(advice, answer, why);
     }
 }

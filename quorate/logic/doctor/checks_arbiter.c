@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Checks of the arbiter on this host, and of the clusters that it serves. */
+/*
+ * Checks of the arbiter on this host, and of the clusters that it serves. Their nodes may have only
+ * upstream's packages, so advice for a node names tools that both have.
+ */
 #include <inttypes.h>
 
 #include "quorate/logic/doctor/checks.h"
@@ -113,7 +116,9 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
         SAY(f->what, "Cluster %s has vanished: none of its nodes is connected to this arbiter.", name.text);
         if (current.count == 0)
             SAY(f->short_remedy, "Check that they are switched on, and can reach this host.");
-        remedy_add(f, "Check that the nodes of %s are switched on, and run `quorate doctor` on one of them.",
+        remedy_add(f,
+                   "Check that the nodes of %s are switched on, and look at `journalctl -u corosync-qdevice "
+                   "-n 30` on one of them.",
                    name.text);
     }
     /* The exceptions do not fit into a notification. */
@@ -128,33 +133,52 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/*
+ * Adds the command that ends a wait for absent nodes. Only our device makes a promise, or remembers an
+ * agreement that the arbiter has lost, and the arbiter names current nodes only if all nodes have our device.
+ * In those cases, the nodes have `quorate`.
+ */
+static void say_how_to_end_wait(const struct cluster_facts *cluster, struct finding *f)
+{
+    const struct cause *cause = &cluster->cause;
+
+    if (cause->rule == RULE_PROMISED || cause->wait == WAIT_NO_RECORD || served_current(cluster).count > 0)
+        remedy_add(f, "Only if you have seen for yourself that the missing nodes are off, run `quorate "
+                      "confirm-off NODE` on a node that is connected.");
+    else
+        remedy_add(f,
+                   "Only if you have seen for yourself that the missing nodes are off, run "
+                   "`corosync-qnetd-tool --confirm-off %" PRIu32 " -c %s` here.",
+                   fields_number(cause->line, "peers"), words_shell(cluster->name).text);
+}
+
 bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
 {
+    const struct cluster_facts *cluster = f->subject.cluster;
     struct words name = words_name(f->subject.name);
     char reason[sizeof(f->evidence)] = "";
 
     (void)facts;
     describe_cluster(f);
     SAY(f->what, "In cluster %s, no connected node has this arbiter's vote.", name.text);
-    served_reason(f->subject.cluster, reason, sizeof(reason));
+    served_reason(cluster, reason, sizeof(reason));
     words_continue(f->evidence, sizeof(f->evidence), reason);
-    if (served_current(f->subject.cluster).count > 0 && f->subject.cluster->cause.rule != RULE_DISPUTED) {
+    if (served_current(cluster).count > 0 && cluster->cause.rule != RULE_DISPUTED) {
         SAY(f->short_remedy, "Run `quorate` on a running node before you start another.");
         remedy_add(f, "Before you start another node, run `quorate` on one that is connected. It says how to "
                       "go on without losing data.");
-        return true;
+    } else if (served_waits_for_absent(cluster)) {
+        remedy_add(f, "Switch the missing nodes of %s on.", name.text);
+    } else {
+        remedy_add(f,
+                   "Check that all nodes of %s are switched on, and reach each other. For the arbiter's "
+                   "decisions, run `quorate log %s` here.",
+                   name.text, words_shell(f->subject.name).text);
     }
-    SAY(f->short_remedy, "Run `quorate` on a node of %s that is running.", name.text);
-    if (served_waits_for_absent(f->subject.cluster))
-        remedy_add(f,
-                   "Switch the missing nodes of %s on. Only if you have seen for yourself that they are off, "
-                   "run `quorate confirm-off NODE` on a node that is connected.",
-                   name.text);
-    else
-        remedy_add(f,
-                   "Run `quorate doctor` on a node that is connected. For the arbiter's decisions, run "
-                   "`quorate log %s` here.",
-                   words_shell(f->subject.name).text);
+    if (f->short_remedy[0] == '\0')
+        SAY(f->short_remedy, "Run `quorate doctor` here.");
+    if (served_waits_for_absent(cluster) && cluster->cause.wait != WAIT_STALE)
+        say_how_to_end_wait(cluster, f);
     return true;
 }
 
@@ -167,8 +191,8 @@ bool check_clusters_split(const struct facts *facts, struct finding *f)
     SAY(f->what, "Cluster %s is split: some of its nodes reach this arbiter, but not each other.", name.text);
     SAY(f->short_remedy, "Check the network between the nodes.");
     remedy_add(f,
-               "Repair the network between the nodes of %s. To see which link is down, run `quorate doctor` "
-               "on one of them.",
+               "Repair the network between the nodes of %s. To see which link is down, run `corosync-cfgtool "
+               "-s` on one of them.",
                name.text);
     return true;
 }
@@ -192,8 +216,8 @@ bool check_clusters_degraded(const struct facts *facts, struct finding *f)
     SAY(f->what, "In cluster %s, a node is not connected to this arbiter, or does not have its vote.",
         name.text);
     remedy_add(f,
-               "Check that all nodes of %s are switched on, and run `quorate doctor` on one that lacks the "
-               "vote.",
+               "Check that all nodes of %s are switched on, and look at `journalctl -u corosync-qdevice -n "
+               "30` on one that lacks the vote.",
                name.text);
     return true;
 }

@@ -146,7 +146,7 @@ bool check_test_connection(const struct facts *facts, struct finding *f)
     SAY(f->what,
         "A test connection to the arbiter fails, so corosync-qdevice may not be able to connect next time.");
     SAY(f->evidence, "%s", facts->examination.tested.failures);
-    remedy_add(f, "Check host and port in corosync.conf, and run `quorate doctor` on the arbiter's host.");
+    remedy_add(f, "Check host and port in corosync.conf, and look at the arbiter's log.");
     return true;
 }
 

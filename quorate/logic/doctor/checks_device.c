@@ -44,7 +44,8 @@ void say_how_to_enrol(const struct facts *facts, struct finding *f)
 
     facts_arbiter_host(facts, host);
     if (is_unsuitable)
-        remedy_add(f, "First run `quorate doctor` on the arbiter's host, in case the CA has to be replaced.");
+        remedy_add(f, "If the arbiter is Quorate's, first run `quorate doctor` on its host, in case the CA "
+                      "has to be replaced.");
     remedy_add(f,
                "Run `quorate invite %s` on the arbiter's host, then run `quorate enrol %s%s` on this node. "
                "With upstream's arbiter, follow corosync-qdevice-net-certutil(8).",
@@ -107,15 +108,17 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_DUPLICATE:
         SAY(f->what, "The arbiter, %s, already has a connection with this node's ID.", arbiter);
-        remedy_add(f, "After a crash, the old connection times out within seconds. Otherwise a copy of this "
-                      "node is running: `quorate` on the arbiter's host shows both addresses.");
+        remedy_add(f,
+                   "After a crash, the old connection times out within seconds. Otherwise a copy of this "
+                   "node is running: `corosync-qnetd-tool -l` on the arbiter's host shows the address that "
+                   "is connected.");
         break;
     case OBSTACLE_PORT:
         SAY(f->what, "This node finds no arbiter at %s.", arbiter);
         remedy_add(f, "If host and port are right, run `systemctl enable --now corosync-qnetd` on that host. "
                       "If it is running already, `corosync-qnetd-tool -s` there shows on which address and "
                       "port it listens: see its options -l and -p.");
-        SAY(f->short_remedy, "Run `quorate doctor` on the arbiter's host.");
+        SAY(f->short_remedy, "Check that corosync-qnetd runs on the arbiter's host.");
         break;
     case OBSTACLE_NO_CERTIFICATE:
         SAY(f->what, "This node has no usable certificate, so it cannot connect to its arbiter, %s.",
@@ -139,8 +142,8 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
             "By this machine's clock, which says that today is %s, the certificate of the arbiter or of its "
             "CA has expired.",
             facts->today);
-        remedy_add(f, "If that date is wrong, set the clock. Otherwise run `quorate doctor` on the arbiter's "
-                      "host, which says what to renew.");
+        remedy_add(f, "If that date is wrong, set the clock. Otherwise renew it on the arbiter's host. If "
+                      "the arbiter is Quorate's, `quorate doctor` there says how.");
         break;
     case OBSTACLE_EXPIRED_THERE:
         SAY(f->what,
@@ -276,7 +279,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
         SAY(f->what, "The arbiter, %s, was shut down.", device->arbiter);
         SAY(f->short_remedy, "Start it again.");
         remedy_add(f, "Start its host, or run `systemctl enable --now corosync-qnetd` there. If it is "
-                      "running already, run `quorate doctor` there.");
+                      "running already, look at `journalctl -u corosync-qnetd -n 30` there.");
     } else {
         SAY(f->title, "%s has lost the arbiter", facts->host);
         say_obstacle(facts, obstacle, f);
@@ -308,10 +311,11 @@ bool check_neighbour_device(const struct facts *facts, struct finding *f)
     if (!node->has_device && !node->has_registered_device) {
         SAY(f->what, "corosync-qdevice is not running on %s, so the arbiter's vote does not count there.",
             node->name);
-        SAY(f->short_remedy, "Run `quorate doctor` on %s.", node->name);
+        SAY(f->short_remedy, "Check corosync-qdevice on %s.", node->name);
         remedy_add(f,
                    "If %s has a certificate and its corosync.conf does not set two_node, run `systemctl "
-                   "enable --now corosync-qdevice` there. If in doubt, run `quorate doctor` there.",
+                   "enable --now corosync-qdevice` there. If it does not stay up, `journalctl -u "
+                   "corosync-qdevice -n 30` shows why.",
                    node->name);
         return true;
     }
@@ -324,6 +328,7 @@ bool check_neighbour_device(const struct facts *facts, struct finding *f)
             node->name);
     else
         return false;
-    remedy_add(f, "Run `quorate doctor` on %s.", node->name);
+    remedy_add(f, "Run `corosync-qdevice-tool -s` and `journalctl -u corosync-qdevice -n 30` on %s.",
+               node->name);
     return true;
 }

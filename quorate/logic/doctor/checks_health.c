@@ -91,7 +91,8 @@ bool check_different_arbiters(const struct facts *facts, struct finding *f)
     SAY(f->what, "The nodes seem to use different arbiters, so a network partition would cause split brain.");
     SAY(f->evidence, "An arbiter's vote counts on %s, but it is not from this node's arbiter at %s.",
         node->name, facts->device.address);
-    remedy_add(f, "Run `quorate` on each node to compare their arbiters. Stop and disable the old one, and "
+    remedy_add(f, "Run `corosync-qdevice-tool -s` on each node to compare their arbiters. Stop and disable "
+                  "the old one, and "
                   "correct corosync.conf, DNS or /etc/hosts.");
     return true;
 }
@@ -117,8 +118,10 @@ bool check_neighbour_absent(const struct facts *facts, struct finding *f)
     if (!is_neighbour(facts, node) || !node->has_device_vote || !facts_is_absent(facts, node))
         return false;
     SAY(f->what, "The arbiter has no connection from %s, where a vote still counts.", node->name);
-    remedy_add(f, "If this lasts for more than a few seconds, run `quorate doctor` there, and check that all "
-                  "nodes use the same arbiter.");
+    remedy_add(
+        f,
+        "If this lasts for more than a few seconds, run `corosync-qdevice-tool -s` there, and check that all "
+        "nodes use the same arbiter.");
     return true;
 }
 
@@ -189,7 +192,8 @@ bool check_unproven(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "The cluster may not survive one failure. %s", weakness);
     if (facts_device_is_configured(facts))
-        remedy_add(f, "Run `quorate doctor` on the other nodes, and on the arbiter's host.");
+        remedy_add(f, "Check that all nodes are connected to the arbiter: run `corosync-qnetd-tool -l -v` on "
+                      "its host.");
     else
         remedy_add(f, "Add a node, or an arbiter on another machine: see invite and join in quorate(8).");
     return true;

@@ -77,7 +77,7 @@ bool check_two_node_with_more_nodes(const struct facts *facts, struct finding *f
     remedy_add(f,
                "While more than half of the nodes are online, remove the two_node line from corosync.conf.");
     remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
-    remedy_add(f, "Afterwards, check each node with `quorate`.");
+    remedy_add(f, "Afterwards, check each node with `corosync-quorumtool`.");
     return true;
 }
 
@@ -152,9 +152,9 @@ bool check_corosync(const struct facts *facts, struct finding *f)
         "corosync runs on this node but does not answer: it is hung, or this machine is overloaded.");
     SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->timeout_ms);
     SAY(f->short_what, "It is hung, or the machine is overloaded.");
-    remedy_add(f,
-               "Look at the load of this machine with top, and run `quorate` on the other nodes. If the load "
-               "is low and they have quorum without this node, run `systemctl restart corosync` here.");
+    remedy_add(f, "Look at the load of this machine with top, and run `corosync-quorumtool` on the other "
+                  "nodes. If the load "
+                  "is low and they have quorum without this node, run `systemctl restart corosync` here.");
     if (facts->device.elected || facts->device.extended_left_s > 0)
         remedy_add(f, "This node can keep quorum without the arbiter now, but not after a restart.");
     return true;
@@ -205,13 +205,14 @@ static bool may_be_unplugged(const struct facts *facts)
 }
 
 static struct words name_nodes(const struct facts *facts,
-                               bool (*wanted)(const struct facts *, const struct node_facts *))
+                               bool (*wanted)(const struct facts *, const struct node_facts *),
+                               const char *conjunction)
 {
     bool chosen[FACTS_NODES_MAX];
 
     for (uint32_t i = 0; i < facts->core.node_count; i++)
         chosen[i] = wanted(facts, &facts->core.nodes[i]);
-    return words_chosen(&facts->core, chosen, "and");
+    return words_chosen(&facts->core, chosen, conjunction);
 }
 
 /* Returns whether a node is missing, and nothing is known about it. */
@@ -243,7 +244,8 @@ static struct words name_helpful(const struct facts *facts, uint32_t lacking)
 static void say_what_helps(const struct facts *facts, uint32_t lacking, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
-    struct words apart = name_nodes(facts, facts_runs_apart), unseen = name_nodes(facts, is_out_of_sight);
+    struct words apart = name_nodes(facts, facts_runs_apart, "and"),
+                 unseen = name_nodes(facts, is_out_of_sight, "and");
     const char *or_arbiter = "";
 
     /* The arbiter adds its votes as soon as this side is large enough. */
@@ -258,7 +260,8 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
         return;
     if (unseen.count > 0)
         remedy_add(f,
-                   "Run `quorate` on %s. If %s quorum, the services run there, and only the network to this "
+                   "Run `corosync-quorumtool` on %s. If %s quorum, the services run there, and only the "
+                   "network to this "
                    "node needs repair.",
                    unseen.text, unseen.count == 1 ? "it has" : "one of them has");
     if (core->device_votes >= lacking && !facts->device.connected)
@@ -273,7 +276,7 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
 /* Adds advice for a node that waits because an absent node may have a vote that needs no arbiter. */
 static void say_how_to_end_wait(const struct facts *facts, struct finding *f)
 {
-    struct words missing = words_missing(&facts->core), unseen = name_nodes(facts, is_out_of_sight);
+    struct words missing = words_missing(&facts->core), unseen = name_nodes(facts, is_out_of_sight, "and");
 
     if (unseen.count > 0)
         remedy_add(
@@ -311,7 +314,7 @@ static void say_what_refusal_means(const struct facts *facts, uint32_t lacking, 
     } else if (facts->device.cause.rule == RULE_NO_HALF || facts_missing_were_shut_down(facts)) {
         say_what_helps(facts, lacking, f);
     } else {
-        remedy_add(f, "The missing nodes may have the vote and run the services: `quorate` on "
+        remedy_add(f, "The missing nodes may have the vote and run the services: `corosync-qnetd-tool -l` on "
                       "the arbiter's host shows who has it. Do not force quorum on this node. Switch the "
                       "missing nodes on, or fix the network to them.");
     }
@@ -359,7 +362,7 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
 static void say_briefly_why_no_quorum(const struct facts *facts, struct finding *f)
 {
     const struct device_facts *device = &facts->device;
-    struct words missing = words_missing(&facts->core), unseen = name_nodes(facts, is_out_of_sight);
+    struct words missing = words_missing(&facts->core), unseen = name_nodes(facts, is_out_of_sight, "or");
     bool lacks_arbiter = device->state == SOURCE_ANSWERS && !device->connected;
     bool is_planned = facts_missing_were_shut_down(facts);
 
@@ -390,7 +393,7 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
     else if (unseen.count == 0)
         SAY(f->short_remedy, "Fix the network between the nodes.");
     else
-        SAY(f->short_remedy, "Run `quorate` on %s to see whether the services run there.", unseen.text);
+        SAY(f->short_remedy, "Check whether the services run on %s.", unseen.text);
 }
 
 bool check_no_quorum(const struct facts *facts, struct finding *f)
@@ -470,8 +473,8 @@ bool check_node_missing(const struct facts *facts, struct finding *f)
                    name);
     else
         remedy_add(f,
-                   "Check that %s is switched on, and run `quorate doctor` there. If corosync runs there, "
-                   "fix the network between the nodes (by default, corosync uses UDP port 5405).",
+                   "Check that %s is switched on, and that corosync runs there. If so, fix the network "
+                   "between the nodes (by default, corosync uses UDP port 5405).",
                    name);
     if (facts->services.watchdog == WATCHDOG_PROXMOX)
         remedy_add(

@@ -63,7 +63,7 @@ struct words replication_describe_unchecked(const struct facts *facts)
     if (promotable.count > 0)
         SAY(line.text, "The replication of %s is not checked.", promotable.text);
     else if (sources.count > 0)
-        SAY(line.text, "To check the replication jobs of %s, run `quorate` there.", sources.text);
+        SAY(line.text, "To check the replication jobs of %s, run `pvesr status` there.", sources.text);
     return line;
 }
 
@@ -122,7 +122,7 @@ static void describe(const struct facts *facts, const struct service *issue, str
     } else if (issue->cause == CAUSE_JOB_UNSEEN) {
         SAY(f->what, "Only %s knows whether the replication of its guests works.",
             words_name(facts->services.nodes[issue->node].name).text);
-        remedy_add(f, "Run `quorate can-stop` there.");
+        remedy_add(f, "Run `quorate can-stop` there if it is installed, or else `pvesr status`.");
     } else {
         describe_job(facts, issue, f);
     }

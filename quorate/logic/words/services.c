@@ -312,7 +312,9 @@ void services_rule(const struct facts *facts, char *text, size_t size)
     else if (!device->weight.is_known)
         words_add(text, size, NOT_FOLLOWED "this node's services probe gives no weight.");
     else if (names.count > 0)
-        words_add(text, size, NOT_FOLLOWED "the arbiter does not know what runs on %s. Run `quorate` there.",
+        words_add(text, size,
+                  NOT_FOLLOWED "the arbiter does not know what runs on %s. That needs Quorate's device "
+                               "there, and its services probe.",
                   names.text);
     else
         words_add(text, size, "In a tie, the arbiter votes for the side that runs the services.");

@@ -68,7 +68,7 @@ def test_certs_check__doctor_finds_each_problem_of_a_node(lab):
     hands.qnetd("ours", "-i")
     arbiter.start()
     wait_finding(node, "arbiter", "new CA")
-    wait_finding(arbiter, "qnetd.clients_refused", "on that node, quorate doctor shows what to do")
+    wait_finding(arbiter, "qnetd.clients_refused", "see the log of corosync-qdevice on that node")
 
 
 def test_certs_check_of_the_arbiter__doctor_finds_damaged_and_lost_files(lab):

