@@ -205,6 +205,7 @@ uint32_t outlook_countdown_s(const struct facts *facts)
 #define LIST_CLIENTS "corosync-qnetd-tool -l -v"
 #define ON_ARBITER "on the arbiter"
 
+/* The commands are those that upstream's packages have too, because the other host may have no others. */
 static const struct doubt {
     unsigned assumptions;
     const char *sentence;
@@ -212,26 +213,26 @@ static const struct doubt {
     const char *where;
 } doubts[] = {
     {ASSUME_REMOVED_INTERFERE,
-     "A node that was removed from the cluster may still be connected to the arbiter.", "quorate",
+     "A node that was removed from the cluster may still be connected to the arbiter.", LIST_CLIENTS,
      ON_ARBITER},
-    {ASSUME_MISSING_RUN, "A missing node may still be running behind a broken network.", "quorate",
-     "on the missing nodes"},
+    {ASSUME_MISSING_RUN, "That depends on whether a missing node runs behind a broken network.",
+     "corosync-quorumtool", "on the missing nodes"},
     {ASSUME_PEER_TWO_NODE, "The other node runs no quorum device, so it may still have two_node set.",
-     "quorate", "on the other node"},
-    {ASSUME_ARBITER_GRANTS, "The arbiter is connected, but withholds its vote.", "quorate", ON_ARBITER},
+     "corosync-quorumtool", "on the other node"},
+    {ASSUME_ARBITER_GRANTS, "The arbiter is connected, but withholds its vote.", LIST_CLIENTS, ON_ARBITER},
     {ASSUME_LEASE_EXCLUDES,
      "The arbiter may first wait for the extended lease of a node that is not connected.", LIST_CLIENTS,
      ON_ARBITER},
     {ASSUME_VOTES_LEFT_OVER, "A node may still be casting the vote although it has lost the arbiter.",
-     "quorate", ON_ARBITER},
+     LIST_CLIENTS, ON_ARBITER},
     {ASSUME_REST_PASSES | ASSUME_CUT_OFF_PASSES | ASSUME_MISSING_PASS,
      "That depends on the heuristics of the other nodes.", LIST_CLIENTS, ON_ARBITER},
     {ASSUME_SPARE_ARBITER, "That depends on whether another arbiter of the group takes over.",
      "corosync-qnetd-tool -s -v", "on the other arbiters"},
     {ASSUME_UPSTREAM_ARBITER, "Quorate's arbiter and upstream's decide this case differently.",
      "corosync-qnetd -v", ON_ARBITER},
-    {ASSUME_UPSTREAM_DEVICES, "Quorate's device and upstream's differ in this case.", "quorate",
-     "on the other nodes"},
+    {ASSUME_UPSTREAM_DEVICES, "Quorate's device and upstream's, which has no option -v, differ in this case.",
+     "corosync-qdevice -v", "on the other nodes"},
     {ASSUME_UPSTREAM_CORE, "Quorate's core and upstream's corosync break this tie differently.",
      "corosync -v", "on each node"},
     {ASSUME_DEVICE_HANGS, "corosync-qdevice does not answer, so it may hang.", "corosync-qdevice-tool -s",

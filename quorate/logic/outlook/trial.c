@@ -68,6 +68,15 @@ static bool arbiter_is_known(const struct facts *facts)
     return facts->device.is_ours && facts->device.connected;
 }
 
+/*
+ * Returns whether a missing node may be running. A node that was shut down may have been started again, so
+ * it is ruled out only if our arbiter says that it is not connected.
+ */
+static bool may_run_apart(const struct facts *facts, const struct node_facts *node)
+{
+    return facts_is_missing(node) && !(facts_was_shut_down(facts, node) && facts_is_absent(facts, node));
+}
+
 /* Returns whether this node's device is connected, but no member has the vote and no promise explains it. */
 static bool arbiter_withholds(const struct facts *facts)
 {
@@ -161,7 +170,7 @@ unsigned trial_open_questions(const struct facts *facts, struct failure failure)
          * Missing nodes matter only with an arbiter or two_node. Otherwise they are a minority, and no
          * failure among the members can give them quorum.
          */
-        if (node->is_configured && !node->is_member && (has_device || core->two_node) &&
+        if (may_run_apart(facts, node) && (has_device || core->two_node) &&
             !votes_without_arbiter(&facts->device))
             open |= ASSUME_MISSING_RUN;
         if (node->is_configured && !node->is_member && core->allow_downscale)
@@ -194,7 +203,8 @@ bool trial_is_hit(const struct core_facts *core, struct failure failure, const s
 static enum side side_of(const struct trial *trial, const struct node_facts *node)
 {
     if (!node->is_member)
-        return node->is_configured && assumes(trial, ASSUME_MISSING_RUN) ? SIDE_MISSING : SIDE_DOWN;
+        return may_run_apart(trial->facts, node) && assumes(trial, ASSUME_MISSING_RUN) ? SIDE_MISSING
+                                                                                       : SIDE_DOWN;
     /*
      * A node with a read-only disk goes down too, because corosync exits if it cannot store the new ring's
      * ID.

@@ -188,7 +188,7 @@ TEST(unpredictable_outcome_is_reported_as_unknown)
     facts.device.connected = false;
     outlook_can_stop(&facts, &facts.core.nodes[0], &advice);
     assert_int_equal(advice.answer, CAN_STOP_UNKNOWN);
-    assert_string_equal(advice.command, "quorate");
+    assert_string_equal(advice.command, "corosync-qnetd-tool -l -v");
     outlook_can_stop(&facts, &facts.core.nodes[1], &advice);
     assert_int_equal(advice.answer, CAN_STOP_NO);
 
