@@ -58,6 +58,7 @@ const char *const cause_decided_names[DECIDED_OTHER] = {
     [DECIDED_WAIT_OVER] = "wait_over",
     [DECIDED_CONNECTED] = "connected",
     [DECIDED_STOPPED] = "stopped",
+    [DECIDED_DISCONNECTED] = "disconnected",
     [DECIDED_LOST] = "lost",
 };
 

@@ -86,7 +86,8 @@ enum cause_decided {
     DECIDED_WAIT_OVER,     /* the winners get the vote */
     DECIDED_CONNECTED,     /* a node has connected */
     DECIDED_STOPPED,       /* a node has disconnected after announcing a clean shutdown */
-    DECIDED_LOST,          /* a node has disconnected without notice */
+    DECIDED_DISCONNECTED,  /* a node has closed its connection without saying why */
+    DECIDED_LOST,          /* a node's connection has ended in any other way, as by silence */
     DECIDED_OTHER
 };
 

@@ -127,6 +127,18 @@ bool server_actions_note_stop(struct connection *connection, const struct wire_m
     return true;
 }
 
+/*
+ * Returns what is known about the end of a node's connection. Only our device announces that it stops.
+ * Upstream's closes the connection in the same way when it is stopped, when corosync has crashed, and when it
+ * is about to reconnect (docs/spec/observed.md).
+ */
+static enum cause_decided how_it_left(const struct connection *connection)
+{
+    if (connection->roster_node->was_stopped)
+        return DECIDED_STOPPED;
+    return connection->was_closed_by_peer ? DECIDED_DISCONNECTED : DECIDED_LOST;
+}
+
 void server_actions_on_member_closed(void *context, struct connection *connection)
 {
     struct server_actions *actions = context;
@@ -137,8 +149,7 @@ void server_actions_on_member_closed(void *context, struct connection *connectio
         return;
     if (connection->has_arrived)
         decisions_add_presence(actions->decisions, clock_wall_ms(), node->cluster->name,
-                               node->was_stopped ? DECIDED_STOPPED : DECIDED_LOST, node->id,
-                               (uint32_t)(silent_ms / 1000));
+                               how_it_left(connection), node->id, (uint32_t)(silent_ms / 1000));
     roster_leave(actions->roster, actions->arbiter, node, (clock_wall_ms() - silent_ms) / 1000);
     connection->roster_node = NULL;
 }

@@ -54,6 +54,7 @@ struct connection {
     struct roster_node *roster_node; /* NULL until INIT is accepted */
     /* The node's arrival is in the log of decisions, so its departure must be logged too. */
     bool has_arrived;
+    bool was_closed_by_peer;
 
     /* In a group of arbiters, answers are held back (actions.h). */
     bool needs_proof;    /* answers must wait for a keep-alive; set from INIT_REPLY on */

@@ -43,8 +43,8 @@ void decisions_add(struct decisions *decisions, int64_t wall_ms, struct wire_byt
                    const char *cause, const char *text);
 
 /*
- * Appends an entry for a node that has arrived or left. `what` is DECIDED_CONNECTED, DECIDED_STOPPED or
- * DECIDED_LOST. The node was last heard `silent_s` earlier.
+ * Appends an entry for a node that has arrived or left. `what` is DECIDED_CONNECTED, DECIDED_STOPPED,
+ * DECIDED_DISCONNECTED or DECIDED_LOST. The node was last heard `silent_s` earlier.
  */
 void decisions_add_presence(struct decisions *decisions, int64_t wall_ms, struct wire_bytes cluster_name,
                             enum cause_decided what, uint32_t node_id, uint32_t silent_s);

@@ -268,6 +268,7 @@ static void on_input(struct server *server, struct connection *connection)
 
         if (err != Q_OK) {
             connection->has_input = err == Q_ERR_BUSY || connection_is_behind(connection);
+            connection->was_closed_by_peer = err == Q_ERR_CLOSED;
             if ((err != Q_ERR_BUSY && err != Q_ERR_AGAIN) ||
                 connection_watch(&server->connections, connection) != Q_OK)
                 disconnect(server, connection);

@@ -75,7 +75,7 @@ static void put_vanished(const struct roster *roster, struct q_buf *out)
             continue;
         clock_text_s((time_t)last->last_seen_s, time_text);
         text_append(out, "%s%.*s, last seen %s%s\n",
-                    was_shut_down(cluster) ? "Was shut down, or has left:\t" : "Vanished cluster:\t\t",
+                    was_shut_down(cluster) ? "Was shut down, or has left:\t" : "Absent cluster:\t\t\t",
                     (int)cluster->name.size, (const char *)cluster->name.data,
                     last->is_before_restart ? "before the restart at " : "", time_text);
     }

@@ -300,7 +300,7 @@ def nobody_is_named(database):
     for i in (1, 2):
         database.power_off(i)
     if is_ours(database):
-        assert "had quorum last" not in wait_says(database.lab.the_arbiter, "has vanished")
+        assert "had quorum last" not in wait_says(database.lab.the_arbiter, "is not connected")
     first = find_last_primary(database)
     database.boot(first)
     database.wait_promoted(first)

@@ -25,10 +25,10 @@ _FAULTS = {
     "key": Fault("key_is_public = yes", "The cluster's secret key can be read", "", "", _WARNING_S),
     "condition": Fault("condition qdevice x warning -1s X is broken", "X is broken", "", "hung", _WARNING_S),
     "beta": Fault(
-        "cluster beta a off b off", "Cluster beta has vanished", "Cluster beta is connected again", "", _PROMPT_S
+        "cluster beta a off b off", "Cluster beta is not connected", "Cluster beta is connected again", "", _PROMPT_S
     ),
     "gamma": Fault(
-        "cluster gamma a votes b off", "The arbiter has lost b of gamma", "of gamma have the vote again", "", _PROMPT_S
+        "cluster gamma a votes b off", "b of gamma is not connected", "of gamma have the vote again", "", _PROMPT_S
     ),
 }
 _ONE_ALERT = {"quorum", "hung"}

@@ -15,7 +15,7 @@ static void leave_cluster(struct arbiter *a, struct session *session, enum arbit
     struct cluster *cluster = session->cluster;
 
     emit_cluster_note(a, LOG_INFO, cluster, session->member->node_id, "disconnected%s",
-                      how == ARBITER_GONE_CLOSE_NOTIFY ? " with a clean shutdown" : "");
+                      how == ARBITER_GONE_CLOSE_NOTIFY ? " with a TLS close_notify" : "");
     session->cluster = NULL;
     delivery_on_departure(a, cluster, session->member, how);
     session->member = NULL;

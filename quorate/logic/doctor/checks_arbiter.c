@@ -76,10 +76,14 @@ static void describe_cluster(struct finding *f)
         if (!cluster->nodes[i].connected && !cluster->nodes[i].was_stopped)
             f->is_planned = false;
     }
+    /*
+     * Say no more of other absent nodes than that they are not connected. They may have been shut down too,
+     * with upstream's device or while the arbiter was off.
+     */
     if (f->is_planned && cluster->connected > 0)
         SAY(f->title, "%s of %s %s shut down", absent.text, name.text, absent.count == 1 ? "was" : "were");
     else if (cluster->state == CLUSTER_PARTLY && absent.count > 0)
-        SAY(f->title, "The arbiter has lost %s of %s", absent.text, name.text);
+        SAY(f->title, "%s of %s %s not connected", absent.text, name.text, absent.count == 1 ? "is" : "are");
     else
         served_title(cluster, 1, f->title, sizeof(f->title));
     served_reason(cluster, f->short_what, sizeof(f->short_what));
@@ -113,7 +117,7 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
         }
     } else {
         say_where_it_listens(&facts->arbiter, f);
-        SAY(f->what, "Cluster %s has vanished: none of its nodes is connected to this arbiter.", name.text);
+        SAY(f->what, "No node of cluster %s is connected to this arbiter.", name.text);
         if (current.count == 0)
             SAY(f->short_remedy, "Check that they are switched on, and can reach this host.");
         remedy_add(f,

@@ -253,7 +253,7 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
     if (!arbiter->is_ours) {
         headline->state = arbiter->cluster_count > 0 ? HEADLINE_OK : HEADLINE_UNKNOWN;
         SAY(headline->cause,
-            "The upstream arbiter does not remember clusters, so it is unknown whether one has vanished.");
+            "The upstream arbiter does not remember clusters, so it is unknown whether one is missing.");
     }
 }
 

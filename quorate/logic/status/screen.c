@@ -181,7 +181,7 @@ static void put_outlook(const struct facts *facts, struct q_buf *out)
 static void put_clusters(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
     static const char *const states[CLUSTER_STATE_COUNT] = {"has vote", "degraded", "SPLIT",
-                                                            "absent",   "NO VOTE",  "VANISHED"};
+                                                            "absent",   "NO VOTE",  "ABSENT"};
     uint32_t shown = 0;
 
     if (arbiter->cluster_count > 0)

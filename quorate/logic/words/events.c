@@ -732,7 +732,8 @@ static enum event_kind kind_of_entry(const struct cause *cause)
 {
     if (cause->decided == DECIDED_CONNECTED)
         return EVENT_CLUSTER_NODE_JOINED;
-    if (cause->decided == DECIDED_STOPPED || cause->decided == DECIDED_LOST)
+    if (cause->decided == DECIDED_STOPPED || cause->decided == DECIDED_DISCONNECTED ||
+        cause->decided == DECIDED_LOST)
         return EVENT_CLUSTER_NODE_LEFT;
     return withholds_vote(cause) ? EVENT_CLUSTER_NO_VOTE : EVENT_CLUSTER_DECISION;
 }

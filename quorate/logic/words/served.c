@@ -291,7 +291,7 @@ void served_title(const struct cluster_facts *cluster, uint32_t count, char *tex
         [CLUSTER_SPLIT] = {"is split", "are split"},
         [CLUSTER_SHUT_DOWN] = {WAS_SHUT_DOWN, "were shut down, or have left"},
         [CLUSTER_WITHOUT_VOTE] = {"does not have the vote", "do not have the vote"},
-        [CLUSTER_VANISHED] = {"has vanished", "have vanished"}};
+        [CLUSTER_VANISHED] = {"is not connected", "are not connected"}};
 
     if (count == 1)
         words_add(text, size, "Cluster %s %s", words_name(cluster->name).text, predicates[cluster->state][0]);
@@ -335,6 +335,9 @@ static bool add_decided(const struct cluster_facts *cluster, const struct cause 
         return true;
     case DECIDED_STOPPED:
         words_add(text, size, "%s " WAS_SHUT_DOWN ".", node.text);
+        return true;
+    case DECIDED_DISCONNECTED:
+        words_add(text, size, "%s disconnected from the arbiter, without saying why.", node.text);
         return true;
     case DECIDED_LOST:
         words_add(text, size, "The arbiter lost %s.", node.text);

@@ -190,7 +190,7 @@ def test_device_core_ended__arbiter_does_not_wait_for_the_lease(lab):
     lab.note("corosync of node 1 killed")
     cluster.wait_quorate([2])
     assert re.search(
-        r" node 1\b.*: disconnected with a clean shutdown", arbiter.log
+        r" node 1\b.*: disconnected with a TLS close_notify", arbiter.log
     ), "the device has shut down cleanly"
     assert "waiting for node 1 (disconnected" not in arbiter.log, "nobody waits for its lease"
     check_no_overlap(lab)

@@ -89,7 +89,7 @@ def test_notify_both_nodes_die__arbiter_reports_the_vanished_cluster(lab):
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     nodes = lab.cluster().nodes.values()
     _start_sender(arbiter, inbox)
-    _within_limit(lab, inbox, lambda: [node.power_off() for node in nodes], "[arbiter] Cluster alpha has vanished")
+    _within_limit(lab, inbox, lambda: [node.power_off() for node in nodes], "[arbiter] Cluster alpha is not connected")
 
 
 def test_notify_planned_reboots__send_only_quiet_messages(lab):
@@ -125,10 +125,10 @@ def test_notify_several_clusters__title_names_the_cluster_that_changed(lab):
     arbiter, inbox = CrowdedArbiter(machine.host, 2), _inbox(lab)
     _start_sender(machine, inbox)
     arbiter.vanish(0)
-    inbox.wait("Cluster cluster-0000 has vanished")
+    inbox.wait("Cluster cluster-0000 is not connected")
     arbiter.lose_node(1)
-    body = inbox.wait("has lost n2.site1 of cluster-0001").body
-    assert "cluster-0000 has vanished" in body
+    body = inbox.wait("n2.site1 of cluster-0001 is not connected").body
+    assert "cluster-0000 is not connected" in body
 
 
 def test_notify_after_restart__waiting_messages_are_delivered_once(lab):
@@ -228,11 +228,9 @@ def test_notify_shutdown_or_crash__are_told_apart(lab):
         _start_sender(machine, inbox)
     nodes[4].stop()
     assert inbox.wait("[n1] n4 was shut down").json["urgency"] == "low", "a shutdown"
-    inbox.wait(
-        "[arbiter] n4 of alpha was shut down" if lab.device_flavour == "ours" else "[arbiter] The arbiter has lost"
-    )
+    inbox.wait(f"[arbiter] n4 of alpha {'was shut down' if lab.device_flavour == 'ours' else 'is not connected'}")
     nodes[3].kill_corosync()
-    for words in ("[n1] n3 has crashed", "[arbiter] The arbiter has lost"):
+    for words in ("[n1] n3 has crashed", "not connected"):
         assert inbox.wait(words).json["urgency"] == "high", words
 
 

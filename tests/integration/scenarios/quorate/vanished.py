@@ -8,6 +8,7 @@ import pytest
 from lab.doctor import own_etc, quorate
 from lab.group import Group
 from lab.our_device import our_cluster, wait_agreed, wait_extended
+from lab.programs import OUR_ARBITER
 from lab.wait import Failure, wait_for
 
 from .. import ANY_MIX, ANY_NODES
@@ -146,6 +147,19 @@ def test_arbiter_accepts_shutdown__remembers_it_as_clean_after_a_reboot(lab):
     one.kill()
     _wait_state(arbiter, "vanished")
     assert quorate(arbiter).status == 2
+
+
+@pytest.mark.mixes(OUR_ARBITER)
+@pytest.mark.parametrize("tls", [pytest.param("on", marks=pytest.mark.ci), "off"])
+def test_arbiter_sees_upstream_stop__says_only_that_nodes_have_disconnected(lab, tls):
+    """Upstream's device does not say why it closes its connection, so the arbiter claims neither a loss nor a stop."""
+    arbiter = lab.arbiter(options=["-s", "on"])
+    for node in lab.cluster(tls=tls).nodes.values():
+        node.stop()
+    _wait_state(arbiter, "vanished")
+    log = quorate(arbiter, "log").out
+    assert log.count("disconnected from the arbiter, without saying why.") == 2 and "lost" not in log, log
+    assert _words(arbiter).startswith("Cluster alpha is not connected."), _words(arbiter)
 
 
 def test_arbiter_forget_keeps_lease(lab):
