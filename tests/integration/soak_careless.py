@@ -26,8 +26,6 @@ from lab.cluster import Lab
 from lab.wait import Failure
 
 _ROUND_S = 1500
-_STAGGER_S = 2
-"""Between two starts, because the setup is the only part that needs much CPU."""
 say = functools.partial(print, flush=True)
 
 
@@ -83,27 +81,6 @@ def report(scratch, seed, job):
     return True
 
 
-def soak(scratch, seeds, jobs):
-    """Returns {seed: whether it has passed}, and the seconds of all finished rounds together."""
-    running, outcomes, lab_s = {}, {}, 0
-    try:
-        while True:
-            if len(running) < jobs and (seed := next(seeds, None)):
-                running[seed] = isolate.Job(functools.partial(run_round, scratch, seed), _ROUND_S)
-            if not running:
-                break
-            time.sleep(_STAGGER_S)
-            for seed in [seed for seed, job in running.items() if job.is_over()]:
-                lab_s += running[seed].seconds
-                outcomes[seed] = report(scratch, seed, running.pop(seed))
-    except KeyboardInterrupt:
-        say("Interrupted; the unfinished rounds count as failed.")
-        for seed, job in running.items():
-            job.kill()
-            outcomes[seed] = False
-    return outcomes, lab_s
-
-
 def main():
     arguments, start = parse_arguments(), time.monotonic()
     if lacking := runner.missing() if "Q_BUILD" in os.environ else "Q_BUILD, the directory of the build":
@@ -115,7 +92,8 @@ def main():
     site.copy_programs(scratch / "programs")
     isolate.call(lambda: runner.prepare(scratch), _ROUND_S)
     say(f"The logs of failed rounds are kept in {scratch}")
-    outcomes, lab_s = soak(scratch, seeds_of(arguments), arguments.jobs)
+    play, tell = functools.partial(run_round, scratch), functools.partial(report, scratch)
+    outcomes, lab_s = runner.run_rounds(seeds_of(arguments), play, tell, arguments.jobs, _ROUND_S)
     failed = [seed for seed, has_passed in outcomes.items() if not has_passed]
     say(
         f"{len(outcomes)} rounds in {(time.monotonic() - start) / 60:.1f} minutes; {lab_s / 60:.1f} minutes of lab time"

@@ -7,12 +7,14 @@ in the working directory of a run.
 
 from __future__ import annotations
 
+import functools
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Sequence
+import time
+from collections.abc import Callable, Iterator, Sequence
 
 from build_info import SRC, UPSTREAM, prepare_environment
 
@@ -33,6 +35,8 @@ NEEDS = {
     "/usr/include/corosync/votequorum.h": "libvotequorum-dev",
 }
 _PROBE_TIMEOUT_S = 60
+_STAGGER_S = 2
+"""Between the starts of two rounds, because the setup is the only part that needs much CPU."""
 
 
 PATHS = {"prefix": "/usr", "sysconfdir": "/etc", "localstatedir": "/var", "runstatedir": "/run"}
@@ -137,3 +141,31 @@ def prepare(scratch: pathlib.Path, flavour: str = "ours") -> None:
 def make_lab(scratch: pathlib.Path, name: str, mix: Mix) -> Lab:
     """A `Lab` that uses what `prepare` has made, with its hosts' files in scratch/name."""
     return Lab(scratch / name, certificates_path(scratch), mix, watcher_path(scratch), witness_path(scratch))
+
+
+def run_rounds(
+    seeds: Iterator[str],
+    play: Callable[[str], object],
+    report: Callable[[str, isolate.Job], bool],
+    jobs: int,
+    timeout_s: float,
+) -> tuple[dict[str, bool], float]:
+    """Call `play` for each seed of a soak, in `jobs` sandboxes at a time. `report` says whether a round has passed.
+    Returns {seed: whether it has passed}, and the seconds of all finished rounds together."""
+    running, outcomes, lab_s = {}, {}, 0
+    try:
+        while True:
+            if len(running) < jobs and (seed := next(seeds, None)):
+                running[seed] = isolate.Job(functools.partial(play, seed), timeout_s)
+            if not running:
+                break
+            time.sleep(_STAGGER_S)
+            for seed in [seed for seed, job in running.items() if job.is_over()]:
+                lab_s += running[seed].seconds
+                outcomes[seed] = report(seed, running.pop(seed))
+    except KeyboardInterrupt:
+        print("Interrupted; the unfinished rounds count as failed.", flush=True)
+        for seed, job in running.items():
+            job.kill()
+            outcomes[seed] = False
+    return outcomes, lab_s
