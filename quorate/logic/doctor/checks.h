@@ -18,8 +18,6 @@
     "While the arbiter is away, do not reboot this node, or restart corosync or corosync-qdevice on it: it " \
     "would lose the vote."
 
-#define NODE_HAS_CRASHED "%s has crashed, or is cut off"
-
 typedef bool check_function(const struct facts *facts, struct finding *f);
 
 /* The reason why a check no longer reports a finding. */

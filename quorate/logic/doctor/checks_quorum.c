@@ -444,7 +444,7 @@ bool check_node_missing(const struct facts *facts, struct finding *f)
         SAY(f->short_what, "The cluster runs without it.");
     } else {
         /* A node that corosync has never seen may have been shut down cleanly. */
-        SAY(f->title, f->subject.node->is_unseen ? "%s is missing" : NODE_HAS_CRASHED, name);
+        SAY(f->title, f->subject.node->is_unseen ? "%s is missing" : "%s has crashed, or is cut off", name);
         SAY(f->what, "%s is missing.", name);
         SAY(f->short_what, "This node has no contact with it.");
     }

@@ -248,7 +248,8 @@ static enum priority rate_finding(const struct alerts *alerts, struct alert *ale
         alert->began_ms = now_ms;
         /*
          * A node that crashes after its device was stopped looks as if it was shut down. But only a crash
-         * makes the ring lose its token, so check for that.
+         * makes the ring lose its token, so check for that. The token may also have been lost
+         * because of another node, so this raises the priority, but the title claims no crash.
          */
         alert->is_crash = f->subject.kind == SUBJECT_NODE && now_ms - alerts->token_lost_ms < TOKEN_MS;
     }
@@ -464,7 +465,7 @@ static void set_title(struct alert *alert)
     snprintf(alert->name, sizeof(alert->name), "%s", f->name);
     alert->title[0] = '\0';
     if (f->is_planned && alert->is_crash)
-        SAY(alert->title, NODE_HAS_CRASHED, alert->subject);
+        SAY(alert->title, "%s is missing", alert->subject);
     else if (f->title[0] == '\0')
         SAY(alert->title, "%s", words_title(f->what).text);
     else if (f->is_planned && alert->seen == PRIORITY_HIGH)
