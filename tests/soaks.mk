@@ -71,6 +71,10 @@ soak-truth: test-build ## random days under Pacemaker, judged by a client (DAYS=
 	@$(SCRIPT_ENV) tests/integration/soak_careless.py --days $(or $(DAYS),100) --jobs $$((8 * $(JOBS))) \
 	    $(if $(SEED),--seed $(SEED)) $(if $(ROUNDS),--rounds $(ROUNDS))
 
+soak-walks: test-build ## three to six nodes walk through ordinary events (WALKS=60, SEED=, ROUNDS="7 42"): 15 minutes
+	@$(SCRIPT_ENV) tests/integration/soak_walks.py --walks $(or $(WALKS),60) --jobs $$((8 * $(JOBS))) \
+	    $(if $(SEED),--seed $(SEED)) $(if $(ROUNDS),--rounds $(ROUNDS))
+
 soak-without-arbiter: test-build ## two nodes through long outages of their arbiter: 8 minutes
 	@$(PYTEST) -n 24 --dist loadgroup -m soak --mix all -k device_outage_soak
 
