@@ -179,6 +179,13 @@ TEST(refused_node_that_only_waits_for_another_vote_to_end_is_undecided)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
+TEST(refused_node_that_loses_the_arbiter_no_longer_says_who_has_the_vote)
+{
+    decide(WIRE_VOTE_NACK, 12, "node 2 gets the vote");
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_true(fields_is(agent_driver_status(&d).cause, "vote", "unreachable"));
+}
+
 static void tell_fields(const char *line)
 {
     d.message.type = WIRE_SET_OPTION_REPLY;

@@ -34,7 +34,8 @@ static enum cause_vote vote_code(const struct agent *a, const struct agent_statu
         return is_connected ? VOTE_GRANTED : VOTE_ON_LEASE;
     if (a->core.hung)
         return VOTE_COROSYNC_HUNG;
-    if (verdict_is_refusal(a) && (is_connected || a->extended.waits_for == 0))
+    /* Without the arbiter, this node cannot know whether those who won against it still have the vote. */
+    if (verdict_is_refusal(a) && is_connected)
         return a->extended.waits_for != 0 ? VOTE_WITHHELD : VOTE_REFUSED;
     if (is_connected)
         return nodes_are_minority(a) ? VOTE_MINORITY : VOTE_UNDECIDED;
