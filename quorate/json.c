@@ -140,8 +140,7 @@ static json_t *arbiter(const struct facts *facts)
     q_json_set_bool(&object, "vote", device->votes_yes);
     q_json_set(&object, "vote_text", text(sentence));
     q_json_set(&object, "vote_holders",
-               vote_went_elsewhere(&facts->core, &device->cause, holders) ? names(&facts->core, holders)
-                                                                          : json_null());
+               vote_went_elsewhere(facts, holders) ? names(&facts->core, holders) : json_null());
     q_json_set_bool(&object, "saw_split", vote_saw_split(facts));
     q_json_set(&object, "vote_lasts_s", vote_lasts(device));
     q_json_set(&object, "algorithm", text(algorithm));

@@ -301,7 +301,7 @@ static void say_what_refusal_means(const struct facts *facts, uint32_t lacking, 
                    " is not in the node list, but talks to the arbiter. If it was removed from the cluster, "
                    "run `systemctl disable --now corosync-qdevice corosync` there.",
                    unlisted);
-    } else if (vote_went_elsewhere(&facts->core, &facts->device.cause, holders)) {
+    } else if (vote_went_elsewhere(facts, holders)) {
         names = words_chosen(&facts->core, holders, "and");
         remedy_add(f,
                    "The arbiter's vote went to %s, so look for the services there. Do not force quorum on "
@@ -404,7 +404,7 @@ bool check_no_quorum(const struct facts *facts, struct finding *f)
 
     if (core->state != SOURCE_ANSWERS || !core->counts_votes || core->quorate)
         return false;
-    f->is_outage = !vote_went_elsewhere(core, &facts->device.cause, (bool[FACTS_NODES_MAX]){0});
+    f->is_outage = !vote_went_elsewhere(facts, (bool[FACTS_NODES_MAX]){0});
     SAY(f->title, f->is_outage ? "%s has no quorum" : "%s is cut off, and has no quorum", facts->host);
     SAY(f->what, "This node has no quorum.");
     if (facts_missing_were_shut_down(facts))

@@ -134,6 +134,22 @@ static void say_instances(const struct facts *facts, enum instance_state state, 
         SAY(line->text, "%s", places.text);
 }
 
+/* Names the members that have quorum. If this node needs the arbiter's vote for that, so do the others. */
+static struct words name_quorate(const struct core_facts *core)
+{
+    const struct node_facts *own = facts_node(core, core->own_id);
+    bool needs_vote =
+        own != NULL && own->has_device_vote && facts_count_votes(core, facts_is_member) < core->quorum;
+    bool is_quorate[FACTS_NODES_MAX] = {0};
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        const struct node_facts *node = &core->nodes[i];
+
+        is_quorate[i] = node->is_member && (!needs_vote || node->has_device_vote || node->master_wins);
+    }
+    return words_chosen(core, is_quorate, "and");
+}
+
 /*
  * Says where the services run, if they have settled. Services that are still starting are mentioned only if a
  * follow-up message will report the result.
@@ -148,7 +164,7 @@ static void locate_with_quorum(const struct facts *facts, bool will_follow_up, s
             SAY(line->text, "This node has quorum, but it is unknown where the services run.");
     } else if (facts->services.manager[0] == '\0' && facts->services.summary_count == 0) {
         if (outlook_countdown_s(facts) == 0)
-            SAY(line->text, "Services can run on %s.", words_nodes(&facts->core, facts_is_member).text);
+            SAY(line->text, "Services can run on %s.", name_quorate(&facts->core).text);
     } else if (outages_are_settled(facts)) {
         say_instances(facts, INSTANCE_RUNNING, "Services run", line);
     } else if (will_follow_up) {
@@ -166,7 +182,7 @@ static struct words locate_services(const struct facts *facts, bool will_follow_
         SAY(line.text, "This node cannot see where the services run.");
     else if (facts->core.quorate)
         locate_with_quorum(facts, will_follow_up, &line);
-    else if (vote_went_elsewhere(&facts->core, &facts->device.cause, holders))
+    else if (vote_went_elsewhere(facts, holders))
         SAY(line.text, "Services can run on %s, but not here.",
             words_chosen(&facts->core, holders, "and").text);
     else

@@ -55,14 +55,15 @@ bool vote_saw_split(const struct facts *facts)
     return vote_tells_of_split(&facts->core, &facts->device.cause) && !facts_missing_were_shut_down(facts);
 }
 
-bool vote_went_elsewhere(const struct core_facts *core, const struct cause *cause,
-                         bool holders[FACTS_NODES_MAX])
+bool vote_went_elsewhere(const struct facts *facts, bool holders[FACTS_NODES_MAX])
 {
+    const struct core_facts *core = &facts->core;
     struct decision decision;
 
-    if (!read_decision(core, cause, &decision) || !decision.is_refusal)
+    if (!read_decision(core, &facts->device.cause, &decision) || !decision.is_refusal)
         return false;
-    memcpy(holders, decision.wins, sizeof(decision.wins));
+    for (uint32_t i = 0; i < core->node_count; i++)
+        holders[i] = decision.wins[i] && !facts_is_absent(facts, &core->nodes[i]);
     return memchr(holders, true, core->node_count) != NULL;
 }
 

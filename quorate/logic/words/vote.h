@@ -42,11 +42,10 @@ bool vote_tells_of_split(const struct core_facts *core, const struct cause *caus
 bool vote_saw_split(const struct facts *facts);
 
 /*
- * Returns whether `cause` says that the arbiter voted for other nodes. If so, sets their indexes in
- * `holders`.
+ * Returns whether the arbiter has voted for another side. If so, sets the indexes of its nodes in
+ * `holders`, except for those that do not reach the arbiter, and so do not get the vote.
  */
-bool vote_went_elsewhere(const struct core_facts *core, const struct cause *cause,
-                         bool holders[FACTS_NODES_MAX]);
+bool vote_went_elsewhere(const struct facts *facts, bool holders[FACTS_NODES_MAX]);
 
 /* The nodes that the arbiter counted in a decision, but that are not in this node's node list. */
 struct unlisted {
