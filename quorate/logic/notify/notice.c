@@ -173,6 +173,7 @@ static void locate_with_quorum(const struct facts *facts, bool will_follow_up, s
     }
 }
 
+/* A refused node says only where services cannot run: the winners may still be waiting for their vote. */
 static struct words locate_services(const struct facts *facts, bool will_follow_up)
 {
     bool holders[FACTS_NODES_MAX];
@@ -183,8 +184,7 @@ static struct words locate_services(const struct facts *facts, bool will_follow_
     else if (facts->core.quorate)
         locate_with_quorum(facts, will_follow_up, &line);
     else if (vote_went_elsewhere(facts, holders))
-        SAY(line.text, "Services can run on %s, but not here.",
-            words_chosen(&facts->core, holders, "and").text);
+        SAY(line.text, "Services can run only on %s.", words_chosen(&facts->core, holders, "and").text);
     else
         services_without_quorum(facts, line.text, sizeof(line.text));
     return line;
