@@ -181,6 +181,8 @@ struct member {
     uint64_t heuristics_since_ms;
     /* The device's hold on the vote. It comes from INIT, and each verdict updates it. */
     enum wire_claim claim;
+    /* INIT had a claim. Unlike `claim`, this outlasts a NACK, so the order of arrival does not matter. */
+    bool has_claimed;
     /* Until this time, the member counts as having just arrived (arrival.c). */
     uint64_t new_until_ms;
 

@@ -37,6 +37,8 @@ struct view_partition {
     uint32_t highest_reporting;
     /* The partition shares a node with the partition that was last granted the vote. */
     bool incumbent;
+    /* A device of the partition said that it had held the vote, when it connected. */
+    bool has_claimed;
     /* The partition is the incumbent, or claims to be while the arbiter knows of none (incumbent.c). */
     bool has_vote;
     /* A node of the partition reaches the arbiter, and would be quorate with the vote (incumbent.c). */

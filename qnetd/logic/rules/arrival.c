@@ -49,6 +49,7 @@ void arrival_on_join(struct member *member, uint64_t now_ms)
     member->claim = member->state.claim == WIRE_CLAIM_NONE ? WIRE_CLAIM_NONE : WIRE_CLAIM_LAST_HOLDER;
     if (member->state.claim == WIRE_CLAIM_SOLE_HOLDER || member->state.extended_s > 0)
         member->claim = WIRE_CLAIM_SOLE_HOLDER;
+    member->has_claimed = member->claim != WIRE_CLAIM_NONE;
     member->new_until_ms = now_ms + new_for_ms(member);
 }
 

@@ -58,7 +58,7 @@ static const struct view_partition *find_claimant(const struct view_partition *p
     const struct view_partition *claimant = NULL;
 
     for (size_t i = 0; i < count; i++) {
-        if (!partitions[i].held)
+        if (!partitions[i].has_claimed)
             continue;
         if (claimant != NULL)
             return NULL;

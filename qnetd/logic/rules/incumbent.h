@@ -14,10 +14,7 @@ void incumbent_expect_quorum(struct member *member, uint64_t now_ms);
 /* Returns whether a reporting member shows that its partition uses the vote, or is about to. */
 bool incumbent_member_works(const struct member *member, uint64_t now_ms);
 
-/*
- * Sets `has_vote` in the partitions that have the vote. arrival_add_member() must have been called for all
- * their members. `node_count` is the number of configured nodes.
- */
+/* Sets `has_vote` in the partitions that have the vote. `node_count` is the number of configured nodes. */
 void incumbent_mark(const struct cluster *cluster, uint32_t node_count, struct view_partition *partitions,
                     size_t partition_count);
 

@@ -53,6 +53,7 @@ static void add_report(struct view_storage *storage, const struct cluster *clust
     }
     partition->stale = partition->stale && stale_applies_to(cluster, member);
     arrival_add_member(partition, cluster, member, now_ms);
+    partition->has_claimed = partition->has_claimed || member->has_claimed;
     partition->works = partition->works || incumbent_member_works(member, now_ms);
     partition->promised = member->state.promised && partition->members.count == 1;
     partition->reporting++;
