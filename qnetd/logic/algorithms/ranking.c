@@ -49,6 +49,7 @@ static bool has_last_holder(const struct view *view)
  *
  * That never holds while the node lists differ. A ring of all the nodes in its own list is quorate without
  * the vote. If a node that was removed from that list kept the vote, both would be quorate for good.
+ * For the same reason, a partition must have a listed node, even if it has been given the new list too.
  */
 static bool incumbent_keeps_vote(const struct view *view)
 {
@@ -57,7 +58,9 @@ static bool incumbent_keeps_vote(const struct view *view)
     for (size_t i = 0; i < view->partition_count; i++) {
         const struct view_partition *partition = &view->partitions[i];
 
-        if (partition->has_vote && partition->works && partition->fail == 0 && !partition->disputed)
+        if (partition->disputed || !node_set_overlap(&partition->members, view->config))
+            continue;
+        if (partition->has_vote && partition->works && partition->fail == 0)
             return true;
     }
     return false;
