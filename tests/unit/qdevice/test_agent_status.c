@@ -2,6 +2,7 @@
 /* Tests what the device tells the administrator about its vote, in the status and in the log. */
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/qdevice/agent_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -177,6 +178,17 @@ TEST(refused_node_that_only_waits_for_another_vote_to_end_is_undecided)
                         "vote=undecided left_s=4 wait=other_vote wait_ms=4000");
     assert_why("No: the arbiter has not decided yet (node 2 may hold a vote)");
     assert_int_equal(d.cast, AGENT_CAST_NO);
+}
+
+TEST(wait_for_an_absent_node_remains_a_refusal)
+{
+    static const char *const causes[] = {"wait=extended_lease", "wait=no_record", "wait=stale"};
+
+    decide(WIRE_VOTE_NACK, 12, "node 2 gets the vote");
+    for (size_t i = 0; i < ARRAY_COUNT(causes); i++) {
+        notify("node 2 is absent", causes[i]);
+        assert_true(fields_is(agent_driver_status(&d).cause, "vote", "refused"));
+    }
 }
 
 TEST(refused_node_that_loses_the_arbiter_no_longer_says_who_has_the_vote)
