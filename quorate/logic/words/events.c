@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Long because each kind of line in the event log has its reader here, and they all share one history. */
 #include "quorate/logic/words/events.h"
 
 #include <inttypes.h>
@@ -235,6 +236,23 @@ static bool was_split_off(const struct history *history, const struct event *lef
     return fields_has_id(sides, "winners", left->node_id);
 }
 
+/*
+ * Returns whether the same ring change dropped a node that was shut down. The ring delivers nothing while it
+ * changes, so it may have missed that other nodes stopped their devices too.
+ */
+static bool left_beside_shutdown(const struct history *history, const struct event *left, const char *fields)
+{
+    const struct event *other;
+
+    for (uint64_t i = history->count - 1; (other = events_get(history, i)) != NULL; i--) {
+        if (other->time_ms < left->time_ms)
+            break;
+        if (other->kind == EVENT_NODE_LEFT && fields_has_id(fields, "shut_down", other->node_id))
+            return true;
+    }
+    return false;
+}
+
 static void explain_departure(const struct history *history, struct event *event, const char *fields)
 {
     const char *cause = NULL;
@@ -246,7 +264,8 @@ static void explain_departure(const struct history *history, struct event *event
         event->is_planned = true;
     } else if (was_split_off(history, event)) {
         cause = "The network between the nodes had failed. Both sides still reached the arbiter.";
-    } else if (event->cause[0] == '\0' && fields_has_id(fields, "lost", event->node_id)) {
+    } else if (event->cause[0] == '\0' && fields_has_id(fields, "lost", event->node_id) &&
+               !left_beside_shutdown(history, event, fields)) {
         cause = "It crashed or lost power, or the network failed.";
     }
     if (cause != NULL)
