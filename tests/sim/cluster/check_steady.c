@@ -200,6 +200,10 @@ static void check_part(const struct node *loser)
         any_node(loser, may_rank_as_high)) {
         return;
     }
+    if (any_node(loser, may_exclude)) {
+        loser->world->counts[COUNT_MOVED_BARRED]++;
+        return;
+    }
     world_fail(loser->world, "PARTS", "%s: {%s} loses the vote, although it ranks highest", cluster->name,
                mask_text(cluster, loser->ledger.membership, text));
 }
