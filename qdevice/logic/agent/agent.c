@@ -372,6 +372,16 @@ static void dispatch(struct agent *a, const struct agent_event *event)
     }
 }
 
+/*
+ * Handles the event, and then lets each part act on the new state. The order matters in these places:
+ *
+ *  - follow_token() may close the connection, and the later steps ask whether there is one.
+ *  - election_update() comes before vote_update(), so that a promise withdraws the vote in the same step.
+ *  - vote_update() may end the extended lease, which store_update() and request_state() then pass on.
+ *  - election_announce() and shutdown_finish() wait until the voter has carried out the latest cast, so they
+ *    follow vote_update(). Otherwise this node could release the other one's promise while it casts YES.
+ *  - shutdown_finish() comes last, because nothing can be stored or sent after it.
+ */
 void agent_step(struct agent *agent, const struct agent_event *event, struct actions *out)
 {
     struct agent *a = agent;

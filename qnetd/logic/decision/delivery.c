@@ -165,7 +165,16 @@ static bool needs_update(const struct cluster *cluster, const struct member *mem
     return member->vote.extended_s != extended_offer_s(member) || (member->has_lease && has_old_reason);
 }
 
-/* Updates the extended leases, the agreement, both records and the timer after a change to a cluster. */
+/*
+ * Updates the extended leases, the agreement, both records and the timer after a change to a cluster. The
+ * order matters in these places:
+ *
+ *  - extended_plan() comes first, because the ACKs, stale_follow_winner() and the record act on its plan.
+ *  - record_update_durable() follows all that changes the durable record. In particular, the write that
+ *    allows an extended lease must also say that the other nodes are stale.
+ *  - The announcements follow the changes that they tell of. They may come in any order.
+ *  - schedule() comes last, because the other steps move its deadlines.
+ */
 static void conclude(struct arbiter *a, struct cluster *cluster)
 {
     extended_plan(a, cluster);
