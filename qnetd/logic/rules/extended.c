@@ -7,13 +7,18 @@
  * node's grant, and travels in the same VOTE_INFO as the ACK. The holder gives it up in any other ring, so it
  * stands in the way only of a partition that shares no node with that half.
  *
- * The arbiter counts a lease, and keeps it in the durable record, from before the offer is sent until:
+ * The arbiter counts a lease, and keeps it in the durable record, from before the offer is sent until one of
+ * these functions ends it:
  *
- *  - the holder confirms a VOTE_INFO without it, reconnects without it, or shuts down cleanly;
- *  - any node reports that the lease with this number has ended;
- *  - a majority reports a later ring, and one of the reporters has thus left the half;
- *  - its time has passed since the holder was last heard;
- *  - the holder has been removed from the cluster, or an administrator says that it is off.
+ *  - extended_on_confirmation(): the holder has confirmed a VOTE_INFO without it.
+ *  - extended_on_reporting(): the holder has reconnected without it, and has reported.
+ *  - extended_on_departure(): the holder has shut down cleanly.
+ *  - extended_on_ended(): some node reports that the lease with this number has ended.
+ *  - end_superseded(): a majority reports a later ring, and one of the reporters has thus left the half.
+ *  - end_unlisted(): the holder has been removed from the cluster.
+ *  - note_unrivalled(): the lease is inherited, and the other of two nodes has had the vote since.
+ *  - drop_expired_grants() in delivery.c: the time that count_down() has set has passed.
+ *  - confirm_off_apply() in confirm_off.c: an administrator says that the holder is off.
  */
 #include "qnetd/logic/rules/extended.h"
 

@@ -1,7 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The device's side of the extended lease (docs/design/safety.md, "The extended lease"). The arbiter offers
- * it with an ACK, and each of its answers renews it. Whatever shortens or ends it calls extended_limit().
+ * it with an ACK, and each of its answers renews it. These functions shorten or end it, all by calling
+ * extended_limit():
+ *
+ *  - extended_on_info(): a VOTE_INFO offers a shorter lease, or none.
+ *  - without_arbiter_update(): its time has passed.
+ *  - without_arbiter_on_ring(): a new ring has formed, unless this node was alone and still is.
+ *  - promise() in election.c: this node promises the vote to the other one.
+ *  - agent_session_begin(): the arbiter on a new connection does not honour leases.
+ *  - on_config() in agent.c: the list of node IDs has changed, or without_arbiter has been lowered.
+ *  - on_core_lost() in agent.c: corosync has stopped.
  *
  * An extended lease is for one ring. The holder may be unable to tell the arbiter that it has ended, so it
  * also tells the other devices (election.c), which store the number and relay it. For that reason a lease
