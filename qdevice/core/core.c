@@ -129,8 +129,12 @@ static void deliver_keys(struct core *core, const struct keys *keys)
 }
 
 /*
- * Reads the keys after attaching, and passes them on. Returns false if the read has failed. This read may
- * block the main loop, because the device has no vote to lose yet.
+ * Reads the keys after attaching, and passes them on. Returns false if the read has failed.
+ *
+ * Unlike later reads, this one blocks the main loop. The device has no vote to lose yet, but blocking is not
+ * free. After a crash of the device, votequorum still makes each new ring wait for its vote, and upstream's
+ * corosync answers no cmap request meanwhile (key_reader.h). So a ring that forms during this read waits for
+ * the whole of quorum.device.sync_timeout, which is 30 s by default.
  */
 static bool deliver_first_keys(struct core *core)
 {
