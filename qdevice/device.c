@@ -345,7 +345,7 @@ static void report_host(struct device *device)
 {
     int error = ring_dir_error();
 
-    condition_update(
+    CONDITION_UPDATE(
         error != 0, CONDITION_COROSYNC_STATE_DIR, LOG_CRIT,
         "Corosync cannot write to %s: %s. It will exit when any node joins or leaves, so fix this first",
         ring_dir_path(), strerror(error));
@@ -430,7 +430,7 @@ static void check_node_votes(void *context)
             votes, id, wire_algorithm_name(config->algorithm));
         return;
     }
-    condition_update(device->config.unequal_node != 0, CONDITION_UNEQUAL_VOTES, LOG_ERR,
+    CONDITION_UPDATE(device->config.unequal_node != 0, CONDITION_UNEQUAL_VOTES, LOG_ERR,
                      "corosync.conf does not give node %u exactly 1 vote, so the device will not start "
                      "again. Remove quorum_votes, and run corosync-cfgtool -R",
                      device->config.unequal_node);
@@ -447,10 +447,10 @@ static void take_config(struct device *device, struct device_config *config)
     device->config = *config;
     event.u.config = &device->config.agent;
     condition_clear(CONDITION_CONFIG_REJECTED);
-    condition_update(config->warning[0] != '\0', CONDITION_CONFIG_ADVICE, LOG_NOTICE, "%s", config->warning);
-    condition_update(config->mistake[0] != '\0', CONDITION_CONFIG_IGNORED, LOG_WARNING,
+    CONDITION_UPDATE(config->warning[0] != '\0', CONDITION_CONFIG_ADVICE, LOG_NOTICE, "%s", config->warning);
+    CONDITION_UPDATE(config->mistake[0] != '\0', CONDITION_CONFIG_IGNORED, LOG_WARNING,
                      "%s. Correct corosync.conf and run corosync-cfgtool -R", config->mistake);
-    condition_update(
+    CONDITION_UPDATE(
         config->agent.timing.lease_is_too_long, CONDITION_LEASE_TOO_LONG, LOG_WARNING,
         "If this node fails, the others can lose quorum, because they do not wait for its lease of %u ms to "
         "end. Raise quorum.device.sync_timeout, or lower -S net_heartbeat_interval_min if it is set",

@@ -97,7 +97,7 @@ static void on_written(void *context, struct file_writer_tag tag, int error)
     struct agent_event event = {.type = AGENT_EV_STORED, .u.stored.ok = error == 0};
 
     (void)tag;
-    condition_update(error != 0, CONDITION_STATE_FILE, LOG_ERR,
+    CONDITION_UPDATE(error != 0, CONDITION_STATE_FILE, LOG_ERR,
                      "Cannot write %s/" FILE_NAME
                      ": %s. Until that works, a node that is left alone loses quorum "
                      "if the arbiter fails. Make the directory writable, or set durable_dir",

@@ -50,9 +50,10 @@ void condition_expire(enum condition_code code, uint64_t after_ms);
 void condition_clear(enum condition_code code);
 
 /*
- * Sets the condition if `holds`, and otherwise clears it. The other arguments are evaluated only if needed.
+ * Sets the condition if `holds`, and otherwise clears it. The arguments after `code` are evaluated only if it
+ * holds, so they may follow a pointer that `holds` has tested. Callers rely on that: this must stay a macro.
  */
-#define condition_update(holds, code, ...)                                                                   \
+#define CONDITION_UPDATE(holds, code, ...)                                                                   \
     ((holds) ? condition_set(code, __VA_ARGS__) : condition_clear(code))
 
 /* Ends the conditions that have expired. Call it about once a second. */

@@ -43,7 +43,7 @@ struct tls_credentials *credentials_open(const struct qdevice_settings *settings
         return NULL;
     facts = tls_credentials_facts(credentials);
     log_line(LOG_INFO, "TLS: certificate %s from %s", facts->own.subject, facts->source);
-    condition_update(facts->warning != NULL, CONDITION_CERTIFICATE_STORE, LOG_WARNING, "TLS: %s",
+    CONDITION_UPDATE(facts->warning != NULL, CONDITION_CERTIFICATE_STORE, LOG_WARNING, "TLS: %s",
                      facts->warning);
     if (tls_facts_clock_warning(facts, time(NULL), warning))
         log_line(LOG_WARNING, "TLS: %s", warning);

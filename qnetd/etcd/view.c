@@ -94,7 +94,7 @@ void group_view_update(struct group_view *view, const char *own, const json_t *a
         snprintf(warning, sizeof(warning),
                  "No other arbiter is registered in etcd, so none can take over. If another one is running, "
                  "check at once that it uses the same etcd cluster and etcd_prefix");
-    condition_update(warning[0] != '\0', CONDITION_GROUP, LOG_WARNING, "%s", warning);
+    CONDITION_UPDATE(warning[0] != '\0', CONDITION_GROUP, LOG_WARNING, "%s", warning);
     if (warning[0] == '\0' && view->warning[0] != '\0')
         log_line(LOG_NOTICE, "%zu arbiters are registered in etcd, and they agree", view->arbiter_count);
     memcpy(view->warning, warning, sizeof(warning));

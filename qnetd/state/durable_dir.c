@@ -21,7 +21,7 @@ static void on_written(void *context, struct file_writer_tag tag, int error)
         .type = ARBITER_EV_SAVED,
         .u.persisted = {tag.id, tag.generation, error == 0 ? ARBITER_PERSIST_DONE : ARBITER_PERSIST_FAILED}};
 
-    condition_update(error != 0, CONDITION_DISK_UNWRITABLE, LOG_ERR,
+    CONDITION_UPDATE(error != 0, CONDITION_DISK_UNWRITABLE, LOG_ERR,
                      "Cannot write to %s: %s. Make it writable for this daemon's user, or set durable_dir. "
                      "Until then, no extended leases are offered, and no stale node is refused",
                      dir->path, strerror(error));

@@ -18,17 +18,17 @@ static void review_settings(const struct settings *settings)
 {
     const struct arbiter_settings *logic = &settings->logic;
 
-    condition_update(logic->tls == WIRE_TLS_UNSUPPORTED, CONDITION_TLS_OFF, LOG_WARNING,
+    CONDITION_UPDATE(logic->tls == WIRE_TLS_UNSUPPORTED, CONDITION_TLS_OFF, LOG_WARNING,
                      "TLS is off (-s off): anyone who can reach the port can vote for any cluster");
-    condition_update(logic->tls == WIRE_TLS_SUPPORTED, CONDITION_TLS_OPTIONAL, LOG_WARNING,
+    CONDITION_UPDATE(logic->tls == WIRE_TLS_SUPPORTED, CONDITION_TLS_OPTIONAL, LOG_WARNING,
                      "TLS is not required (-s on): plain-text clients are not authenticated");
-    condition_update(logic->tls != WIRE_TLS_UNSUPPORTED && !logic->client_cert_required,
+    CONDITION_UPDATE(logic->tls != WIRE_TLS_UNSUPPORTED && !logic->client_cert_required,
                      CONDITION_CERTIFICATES_OPTIONAL, LOG_WARNING,
                      "Client certificates are not required (-c off): clients are not authenticated");
-    condition_update(
+    CONDITION_UPDATE(
         !logic->strict, CONDITION_UPSTREAM_LEASE, LOG_WARNING,
         "vote_lease=upstream: split brain is possible for several seconds; use it only with fencing");
-    condition_update(settings->etcd != NULL && strstr(settings->etcd, "http://") != NULL,
+    CONDITION_UPDATE(settings->etcd != NULL && strstr(settings->etcd, "http://") != NULL,
                      CONDITION_ETCD_WITHOUT_TLS, LOG_WARNING,
                      "etcd is used without TLS: anybody who can reach it can change the records of votes");
 }
@@ -47,16 +47,16 @@ static void review_certificates(const struct tls_facts *facts)
     char expiry[EXPIRY_TEXT_SIZE], clock[EXPIRY_CLOCK_WARNING_SIZE];
     size_t ca = 0;
 
-    condition_update(facts->warning != NULL, CONDITION_CERTIFICATE_STORE, LOG_WARNING, "TLS: %s",
+    CONDITION_UPDATE(facts->warning != NULL, CONDITION_CERTIFICATE_STORE, LOG_WARNING, "TLS: %s",
                      facts->warning);
-    condition_update(tls_facts_clock_warning(facts, time(NULL), clock), CONDITION_CLOCK_BEHIND, LOG_WARNING,
+    CONDITION_UPDATE(tls_facts_clock_warning(facts, time(NULL), clock), CONDITION_CLOCK_BEHIND, LOG_WARNING,
                      "TLS: %s", clock);
-    condition_update(expires(&facts->own, expiry), CONDITION_CERTIFICATE_EXPIRY, LOG_WARNING,
+    CONDITION_UPDATE(expires(&facts->own, expiry), CONDITION_CERTIFICATE_EXPIRY, LOG_WARNING,
                      "TLS: certificate %s %s; run corosync-qnetd-certutil --renew", facts->own.subject,
                      expiry);
     while (ca < facts->ca_count && !expires(&facts->ca[ca], expiry))
         ca++;
-    condition_update(ca < facts->ca_count, CONDITION_CA_EXPIRY, LOG_WARNING,
+    CONDITION_UPDATE(ca < facts->ca_count, CONDITION_CA_EXPIRY, LOG_WARNING,
                      "TLS: CA %s %s; see --roll-over in corosync-qnetd-certutil(8)", facts->ca[ca].subject,
                      expiry);
 }
@@ -67,7 +67,7 @@ static void review_certificates(const struct tls_facts *facts)
  */
 static void review_disk(const struct durable_dir *dir)
 {
-    condition_update(
+    CONDITION_UPDATE(
         file_writer_waiting_ms(dir->writer) >= STALLED_MS, CONDITION_DISK_STALLED, LOG_WARNING,
         "A write to %s has been waiting for over a minute, as it may during a backup. If the arbiter "
         "restarts now, it may forget which nodes are stale. Check that disk",
@@ -88,9 +88,9 @@ void status_review(const struct status_source *source)
         condition_clear(CONDITION_STATE_DIR);
     if (group != NULL && group->problem[0] == '\0')
         condition_clear(CONDITION_ETCD);
-    condition_update(status_refusals(source, text) != NULL, CONDITION_CLIENTS_REFUSED, LOG_WARNING, "%s",
+    CONDITION_UPDATE(status_refusals(source, text) != NULL, CONDITION_CLIENTS_REFUSED, LOG_WARNING, "%s",
                      text);
-    condition_update(arbiter_last_grace_period_end_ms(source->arbiter) > source->now_ms,
+    CONDITION_UPDATE(arbiter_last_grace_period_end_ms(source->arbiter) > source->now_ms,
                      CONDITION_GRACE_PERIOD, LOG_WARNING,
                      "Votes granted before this start are not known: a partition that needs the vote may "
                      "have to wait until they have expired");
@@ -134,33 +134,33 @@ void status_review_clusters(const struct status_source *source)
         if (status_lacks_stale_rule(c))
             unprotected = c;
     }
-    condition_update(
+    CONDITION_UPDATE(
         copied != NULL, CONDITION_DUPLICATE_NODE, LOG_CRIT,
         "Two machines claim to be node %u of cluster \"%s\": %s is connected, and %s is being refused. "
         "Either may be the real node. Switch off the one that is a copy",
         copied->duplicate.node_id, copied->label, copied->duplicate.connected_host,
         copied->duplicate.refused_host);
-    condition_update(
+    CONDITION_UPDATE(
         namesake != NULL, CONDITION_NAME_TAKEN, LOG_WARNING,
         "A second cluster named %s is being refused. Rename one of them, and enrol its nodes again",
         namesake->label);
-    condition_update(
+    CONDITION_UPDATE(
         divided != NULL, CONDITION_SETTINGS_DIFFER, LOG_WARNING,
         "Node %u of cluster \"%s\" is being refused: its %s. Give all nodes the same corosync.conf, "
         "and run corosync-cfgtool -R",
         divided->dissenter.node_id, divided->label, wire_error_text(divided->dissenter.error));
-    condition_update(
+    CONDITION_UPDATE(
         shrunk != NULL, CONDITION_REMOVED_NODE, LOG_WARNING,
         "Node %u of cluster \"%s\" is connected from %s, but is not in the others' node list. If it "
         "was removed, disable corosync and corosync-qdevice there",
         removed->node_id, shrunk->label, removed->peer);
-    condition_update(unprotected != NULL, CONDITION_STALE_RULE, LOG_NOTICE,
+    CONDITION_UPDATE(unprotected != NULL, CONDITION_STALE_RULE, LOG_NOTICE,
                      "In cluster \"%s\", stale_node: wait is not in force. Run quorate doctor on a node that "
                      "has Quorate's device",
                      unprotected->label);
-    condition_update(late != NULL, CONDITION_VOTE_TOO_LATE, LOG_NOTICE, "In cluster \"%s\", %s", late->label,
+    CONDITION_UPDATE(late != NULL, CONDITION_VOTE_TOO_LATE, LOG_NOTICE, "In cluster \"%s\", %s", late->label,
                      late->warning);
-    condition_update(
+    CONDITION_UPDATE(
         forgotten != NULL, CONDITION_RECORDS_LOST, LOG_NOTICE,
         "This arbiter had no record of cluster \"%s\". Unless it is new, it has lost its records: "
         "%s must survive reboots, and needs a volume in a container",

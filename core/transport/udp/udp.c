@@ -276,7 +276,7 @@ static void log_state(const struct udp *u, int priority, const char *state, cons
     char text[IP_ENDPOINT_TEXT_SIZE];
 
     ip_endpoint_text(&u->place.address, u->place.port, text);
-    condition_update(priority <= LOG_WARNING, CONDITION_INTERFACE, priority, "%s: %s %s: %s", kind, text,
+    CONDITION_UPDATE(priority <= LOG_WARNING, CONDITION_INTERFACE, priority, "%s: %s %s: %s", kind, text,
                      state, detail);
     if (priority > LOG_WARNING)
         log_line_for(LOGGING_TOTEM, priority, "%s: %s %s: %s", kind, text, state, detail);
