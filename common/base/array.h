@@ -22,6 +22,11 @@ bool array_grow(void *items, size_t *capacity, size_t item_size);
 /* The number of items in an array of fixed size. */
 #define ARRAY_COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
+/* The size of an array of char. The compiler refuses a pointer, whose size would cut a text short. */
+/* clang-format off */
+#define CHAR_ARRAY_SIZE(array) _Generic(&(array), char (*)[sizeof(array)]: sizeof(array))
+/* clang-format on */
+
 /* Inserts a zeroed item at `index` (at most `count`), and increments `count`. False if out of memory. */
 #define ARRAY_INSERT(items, count, capacity, index)                                                          \
     (ARRAY_HAS_ROOM(items, count, capacity) && (array_insert(items, &(count), sizeof(*(items)), index), true))

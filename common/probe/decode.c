@@ -11,7 +11,7 @@
 #include "common/probe/probe.h"
 #include "common/wire/wire.h"
 
-#define COPY(to, from) printable_text(from, strlen(from), to, sizeof(to))
+#define COPY(to, from) printable_text(from, strlen(from), to, CHAR_ARRAY_SIZE(to))
 
 struct decoder {
     struct services_report *report;

@@ -9,6 +9,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 
+#include "common/base/array.h"
 #include "common/base/text.h"
 #include "quorate/logic/facts/facts.h"
 
@@ -25,7 +26,7 @@
 void words_add(char *text, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
 void words_vadd(char *text, size_t size, const char *format, va_list args)
     __attribute__((format(printf, 3, 0)));
-#define SAY(array, ...) words_add(array, sizeof(array), __VA_ARGS__)
+#define SAY(array, ...) words_add(array, CHAR_ARRAY_SIZE(array), __VA_ARGS__)
 
 /* Appends whole sentences, which may be "". A blank separates them from earlier ones. */
 void words_continue(char *text, size_t size, const char *sentences);
