@@ -146,30 +146,91 @@ static bool read_replication(json_t *json, const struct services_report *report,
     return fail_count >= 0 && fail_count <= UINT32_MAX && last_sync >= 0;
 }
 
+/* Returns the probe's word for a cause, or NULL past the last. The compiler warns if a case is missing. */
+static const char *cause_name(enum service_cause cause)
+{
+    switch (cause) {
+    case CAUSE_FAILED:
+        return "failed";
+    case CAUSE_BLOCKED:
+        return "blocked";
+    case CAUSE_UNFENCED:
+        return "unfenced";
+    case CAUSE_UNPLACED:
+        return "unplaced";
+    case CAUSE_STARTING:
+        return "starting";
+    case CAUSE_RESTARTING:
+        return "restarting";
+    case CAUSE_NO_MANAGER:
+        return "no_manager";
+    case CAUSE_MAYBE_INTENDED:
+        return "maybe_intended";
+    case CAUSE_FAILS_OFTEN:
+        return "fails_often";
+    case CAUSE_BANNED:
+        return "banned";
+    case CAUSE_STOPS_OFTEN:
+        return "stops_often";
+    case CAUSE_UNMANAGED:
+        return "unmanaged";
+    case CAUSE_FENCE_DEVICE:
+        return "fence_device";
+    case CAUSE_UNFENCEABLE:
+        return "unfenceable";
+    case CAUSE_REPLICA:
+        return "replica";
+    case CAUSE_JOB_BEHIND:
+        return "job_behind";
+    case CAUSE_JOB_UNREADABLE:
+        return "job_unreadable";
+    case CAUSE_JOB_UNSEEN:
+        return "job_unseen";
+    case CAUSE_SCHEDULER:
+        return "scheduler";
+    case CAUSE_RULE:
+        return "rule";
+    case CAUSE_STORAGE:
+        return "storage";
+    case CAUSE_POLICY:
+        return "policy";
+    case CAUSE_MAYBE_RULE:
+        return "maybe_rule";
+    case CAUSE_MAYBE_LOCAL:
+        return "maybe_local";
+    case CAUSE_MAYBE_SCORE:
+        return "maybe_score";
+    case CAUSE_NONE:
+        break;
+    }
+    return NULL;
+}
+
+/* Returns the cause with this name, or CAUSE_NONE. */
+static enum service_cause find_cause(const char *name)
+{
+    for (enum service_cause cause = CAUSE_NONE + 1; cause_name(cause) != NULL; cause++)
+        if (strcmp(cause_name(cause), name) == 0)
+            return cause;
+    return CAUSE_NONE;
+}
+
 static bool add_issue(json_t *json, struct decoder *decoder)
 {
-    /* In the order of enum service_cause. */
-    static const char *const causes[] = {"failed",         "blocked",     "unfenced",    "unplaced",
-                                         "starting",       "restarting",  "no_manager",  "maybe_intended",
-                                         "fails_often",    "banned",      "stops_often", "unmanaged",
-                                         "fence_device",   "unfenceable", "replica",     "job_behind",
-                                         "job_unreadable", "job_unseen",  "scheduler",   "rule",
-                                         "storage",        "policy",      "maybe_rule",  "maybe_local",
-                                         "maybe_score",    NULL};
     struct services_report *report = decoder->report;
     struct service *issue = &report->issues[report->issue_count];
     const char *name, *cause, *node = NULL, *awaited = NULL;
-    int index, is_promoted = false, pending_s = 0;
+    int is_promoted = false, pending_s = 0;
 
     if (report->issue_count == SERVICES_MAX ||
         json_unpack(json, "{s:s, s:s, s?s}", "name", &name, "cause", &cause, "node", &node) != 0 ||
         json_unpack(json, "{s?b, s?i, s?s}", "promoted", &is_promoted, "pending_s", &pending_s, "waits_for",
                     &awaited) != 0 ||
-        !text_parse_choice(cause, causes, &index) || pending_s < 0)
+        find_cause(cause) == CAUSE_NONE || pending_s < 0)
         return false;
     *issue = (struct service){.node = services_node_index(report, node),
                               .summary = SERVICES_NO_INDEX,
-                              .cause = (enum service_cause)(CAUSE_FAILED + index),
+                              .cause = find_cause(cause),
                               .pending_s = (uint32_t)pending_s,
                               .is_promoted = is_promoted};
     COPY(issue->name, name);
