@@ -166,8 +166,8 @@ struct member {
     uint32_t heartbeat_ms; /* the present heartbeat interval */
     /* The longest heartbeat interval on this connection. The lease of upstream's device follows from it. */
     uint32_t heartbeat_ms_longest;
-    /* The client is our device, and has stated its `lease` in INIT. */
-    bool has_lease;
+    /* The client has stated its `lease` in INIT, which only our device does. */
+    bool is_our_device;
     struct wire_lease lease;
     /* INIT had an `instance`, which identifies the device's process across reconnections. */
     bool has_instance;

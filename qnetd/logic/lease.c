@@ -40,7 +40,7 @@ uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settin
 {
     uint64_t bound = (uint64_t)member->lease.lease_ms + member->lease.hold_ms;
 
-    if (!member->has_lease)
+    if (!member->is_our_device)
         return upstream_bound_ms(member->heartbeat_ms_longest, settings);
     return clamp_u32(bound + bound * OWN_MARGIN_PERCENT / 100 + OWN_MARGIN_FIXED_MS);
 }
@@ -79,7 +79,7 @@ uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbite
     uint32_t heartbeat_ms = member->heartbeat_ms_longest;
     uint32_t upstream;
 
-    if (member->has_lease && heartbeat_ms < LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS)
+    if (member->is_our_device && heartbeat_ms < LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS)
         heartbeat_ms = LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS;
     if (member->has_state && upstream_heartbeat_ms(member, settings) > heartbeat_ms)
         heartbeat_ms = upstream_heartbeat_ms(member, settings);
@@ -92,13 +92,13 @@ uint64_t lease_expiry_ms(const struct member *member, const struct arbiter_setti
 {
     uint64_t silent_end = member->heard_ms + lease_bound_ms(member, settings);
     uint64_t killed_end = now_ms + (uint64_t)member->heartbeat_ms_longest * 5 / 4 + settings->lease_margin_ms;
-    bool votes_on_after_shutdown = algorithm_table[algorithm].votes_after_shutdown && !member->has_lease;
+    bool votes_on_after_shutdown = algorithm_table[algorithm].votes_after_shutdown && !member->is_our_device;
 
     if (!settings->strict)
         return 0;
     if (how == ARBITER_GONE_CLOSE_NOTIFY && !votes_on_after_shutdown)
         return 0;
-    if (member->has_lease || how == ARBITER_GONE_SEND_FAILED)
+    if (member->is_our_device || how == ARBITER_GONE_SEND_FAILED)
         return silent_end;
     return MAX(silent_end, killed_end);
 }

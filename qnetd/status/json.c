@@ -223,7 +223,7 @@ static json_t *lease_value(const struct member *member)
 {
     json_t *object;
 
-    if (!member->has_lease)
+    if (!member->is_our_device)
         return json_null();
     object = json_object();
     q_json_set_integer(&object, "lease_ms", member->lease.lease_ms);

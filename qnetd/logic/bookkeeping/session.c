@@ -47,7 +47,7 @@ static uint64_t silence_limit_ms(const struct arbiter *a, const struct member *m
 {
     uint64_t limit = (uint64_t)member->heartbeat_ms * a->settings.dpd_coefficient_permille / 1000;
     uint64_t bound = lease_bound_ms(member, &a->settings);
-    bool bound_tells = a->settings.strict && member->has_lease && bound > member->heartbeat_ms;
+    bool bound_tells = a->settings.strict && member->is_our_device && bound > member->heartbeat_ms;
 
     return bound_tells && bound < limit ? bound : limit;
 }

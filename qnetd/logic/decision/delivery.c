@@ -162,7 +162,7 @@ static bool needs_update(const struct cluster *cluster, const struct member *mem
     bool has_old_reason = member->vote.knows_of_dispute != cluster->config_disputed ||
                           member->vote.knows_of_split != cluster->is_split;
 
-    return member->vote.extended_s != extended_offer_s(member) || (member->has_lease && has_old_reason);
+    return member->vote.extended_s != extended_offer_s(member) || (member->is_our_device && has_old_reason);
 }
 
 /*

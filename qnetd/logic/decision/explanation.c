@@ -51,7 +51,7 @@ static void set_explanation(struct wire_message *message, const char *reason, co
 void explanation_add_verdict(const struct cluster *cluster, struct member *member,
                              struct wire_message *message)
 {
-    if (!member->has_lease || cluster->verdict.reason[0] == '\0')
+    if (!member->is_our_device || cluster->verdict.reason[0] == '\0')
         return;
     set_explanation(message, cluster->verdict.reason, cluster->verdict.cause);
     member->vote.explanation = digest_of_verdict(cluster);
@@ -60,7 +60,7 @@ void explanation_add_verdict(const struct cluster *cluster, struct member *membe
 void explanation_add(const struct arbiter *a, const struct cluster *cluster, struct member *member,
                      struct wire_message *message, char wait[FIELDS_SIZE])
 {
-    if (!member->has_lease || !is_kept_waiting(cluster, member)) {
+    if (!member->is_our_device || !is_kept_waiting(cluster, member)) {
         explanation_add_verdict(cluster, member, message);
         return;
     }
@@ -98,7 +98,7 @@ void explanation_announce(struct arbiter *a, struct cluster *cluster)
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
         bool is_waiting;
 
-        if (!m->has_lease || !m->reported.wants_presence || !member_has_current_verdict(m))
+        if (!m->is_our_device || !m->reported.wants_presence || !member_has_current_verdict(m))
             continue;
         is_waiting = is_kept_waiting(cluster, m);
         if (!is_waiting && member_awaits_ack(cluster, m))

@@ -111,13 +111,13 @@ static void fill_member(struct arbiter *a, struct session *session, struct membe
     member->tls_cert_verified = session->cert_verified;
     member->heartbeat_ms = init->heartbeat_ms;
     member->heartbeat_ms_longest = init->heartbeat_ms;
-    member->has_lease = (message->present & WIRE_HAS_LEASE) != 0;
+    member->is_our_device = (message->present & WIRE_HAS_LEASE) != 0;
     member->lease = lease_honoured(init->lease, &a->settings);
     member->has_instance = (message->present & WIRE_HAS_INSTANCE) != 0;
     member->instance = init->instance;
     member->heard_ms = a->now_ms;
     member->joined_ms = member->heuristics_since_ms = a->now_ms;
-    member->has_state = member->has_lease && (message->present & WIRE_HAS_DEVICE_STATE) != 0;
+    member->has_state = member->is_our_device && (message->present & WIRE_HAS_DEVICE_STATE) != 0;
     member->state = member->has_state ? init->state : (struct wire_device_state){0};
     arrival_on_join(member, a->now_ms);
     member->reported.keep_active_partition = a->settings.keep_active_partition;

@@ -91,7 +91,7 @@ static bool awaits_partner(const struct cluster *cluster, const struct member *m
         !node_set_equal(&member->reported.membership, &cluster->granted.nodes))
         return false;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (m->has_lease && m->grant.state == GRANT_EXPIRING && now_ms < m->grant.until_ms &&
+        if (m->is_our_device && m->grant.state == GRANT_EXPIRING && now_ms < m->grant.until_ms &&
             node_set_has(&cluster->granted.nodes, m->node_id))
             return true;
     return false;

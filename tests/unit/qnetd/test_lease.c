@@ -34,7 +34,7 @@ static struct member ours(uint32_t lease_ms, uint32_t hold_ms, uint64_t heard_ms
 {
     struct member member = upstream(8000, heard_ms);
 
-    member.has_lease = true;
+    member.is_our_device = true;
     member.lease = (struct wire_lease){lease_ms, hold_ms};
     return member;
 }
