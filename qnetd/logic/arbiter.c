@@ -188,7 +188,7 @@ static void end_closed_sessions(struct arbiter *a)
         struct session *session = a->doomed;
 
         a->doomed = session->next_doomed;
-        departure_end_session(a, session, ARBITER_GONE_SEND_FAILED);
+        departure_end_session(a, session, ARBITER_GONE_DROPPED);
     }
 }
 

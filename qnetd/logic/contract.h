@@ -73,7 +73,7 @@ enum arbiter_event_type {
 enum arbiter_disconnect {
     ARBITER_GONE_EOF,          /* plain end of stream, reset, or local failure */
     ARBITER_GONE_CLOSE_NOTIFY, /* a clean shutdown: TLS close_notify came before the end of stream */
-    ARBITER_GONE_SEND_FAILED   /* a send failed; also used when the arbiter itself closes the connection */
+    ARBITER_GONE_DROPPED       /* the arbiter closed the connection, as after a timeout or a failed send */
 };
 
 enum arbiter_persist_result {

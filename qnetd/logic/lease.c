@@ -98,7 +98,7 @@ uint64_t lease_expiry_ms(const struct member *member, const struct arbiter_setti
         return 0;
     if (how == ARBITER_GONE_CLOSE_NOTIFY && !votes_on_after_shutdown)
         return 0;
-    if (member->is_our_device || how == ARBITER_GONE_SEND_FAILED)
+    if (member->is_our_device || how == ARBITER_GONE_DROPPED)
         return silent_end;
     return MAX(silent_end, killed_end);
 }

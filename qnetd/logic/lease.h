@@ -58,7 +58,7 @@ uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbite
  * Returns when a disconnected member's vote has certainly ended, or 0 if the vote ends at once. `how` says
  * how the connection ended at now_ms.
  *
- * ARBITER_GONE_EOF may mean that the device was killed just now. ARBITER_GONE_SEND_FAILED means that the
+ * ARBITER_GONE_EOF may mean that the device was killed just now. ARBITER_GONE_DROPPED means that the
  * arbiter closed the connection itself, for example after a timeout, which proves nothing about the device.
  */
 uint64_t lease_expiry_ms(const struct member *member, const struct arbiter_settings *settings,

@@ -42,9 +42,8 @@ bool server_actions_take_event(struct server_actions *actions, struct arbiter_ev
 /* Closes a connection that has failed during an action, and queues an event that tells the arbiter. */
 static void lose(struct server_actions *actions, struct connection *connection)
 {
-    struct arbiter_event event = {.type = ARBITER_EV_DISCONNECTED,
-                                  .conn = connection->id,
-                                  .u.disconnected.how = ARBITER_GONE_SEND_FAILED};
+    struct arbiter_event event = {
+        .type = ARBITER_EV_DISCONNECTED, .conn = connection->id, .u.disconnected.how = ARBITER_GONE_DROPPED};
 
     connection_close(actions->connections, connection);
     queue_event(actions, &event);

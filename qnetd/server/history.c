@@ -244,7 +244,7 @@ void history_before_step(struct history *history, const struct arbiter *arbiter,
 {
     static const char *const ends[] = {[ARBITER_GONE_EOF] = "eof",
                                        [ARBITER_GONE_CLOSE_NOTIFY] = "shutdown",
-                                       [ARBITER_GONE_SEND_FAILED] = "unsendable"};
+                                       [ARBITER_GONE_DROPPED] = "unsendable"};
     const struct cluster *cluster;
     const struct member *member =
         decides_nothing(event) ? NULL : arbiter_member(arbiter, event->conn, &cluster);

@@ -390,7 +390,7 @@ static bool do_shutdown(const struct act *act)
 
 static bool do_unsendable(const struct act *act)
 {
-    world_gone(act->world, act->conn, ARBITER_GONE_SEND_FAILED);
+    world_gone(act->world, act->conn, ARBITER_GONE_DROPPED);
     return true;
 }
 

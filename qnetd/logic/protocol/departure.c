@@ -40,5 +40,5 @@ void departure_replace_session(struct arbiter *a, struct session *session, const
     emit_close(a, session, "node %u %s", session->member->node_id, why);
     /* End the session now instead of after the step, because the new connection needs its node ID. */
     a->doomed = session->next_doomed;
-    departure_end_session(a, session, ARBITER_GONE_SEND_FAILED);
+    departure_end_session(a, session, ARBITER_GONE_DROPPED);
 }

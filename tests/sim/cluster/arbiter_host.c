@@ -558,7 +558,7 @@ void arbiter_host_step(struct arbiter_host *host, struct arbiter_event *event, c
         struct conn *conn = host->slots[i];
 
         if (conn != NULL && conn->to_device.count > SEND_QUEUE_MAX) {
-            disconnected(host, conn, ARBITER_GONE_SEND_FAILED);
+            disconnected(host, conn, ARBITER_GONE_DROPPED);
             return;
         }
     }

@@ -416,7 +416,7 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
     }
     if (ledger->held && ledger->conn == conn && !ledger->gone) {
         ledger->gone = true;
-        ledger->end_ms = by_arbiter || how == ARBITER_GONE_SEND_FAILED ? 0 : node->world->now_ms;
+        ledger->end_ms = by_arbiter || how == ARBITER_GONE_DROPPED ? 0 : node->world->now_ms;
     }
 }
 

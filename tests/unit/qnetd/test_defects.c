@@ -440,7 +440,7 @@ TEST(send_failure_disconnects_only_the_recipient)
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U); /* NACK to node 2, whose queue is full */
-    assert_string_equal(driver_disconnect(&d, 2, ARBITER_GONE_SEND_FAILED), "");
+    assert_string_equal(driver_disconnect(&d, 2, ARBITER_GONE_DROPPED), "");
     assert_int_equal(driver_grant(&d, 2), GRANT_EXPIRING);
     assert_non_null(strstr(pass_alive(19000, "1"), "1<VOTE_INFO ACK 1.12"));
     assert_int_equal(d.closed, 0);

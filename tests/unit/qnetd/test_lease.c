@@ -86,7 +86,7 @@ TEST(grant_expires_later_than_an_upstream_device_can_keep_voting)
         for (uint64_t silent = 0; silent <= h * 3 / 2; silent += h / 16 + 1) {
             struct member m = upstream((uint32_t)h, NOW - silent);
 
-            assert_true(ends(&m, ARBITER_GONE_SEND_FAILED) > m.heard_ms + 2 * h);
+            assert_true(ends(&m, ARBITER_GONE_DROPPED) > m.heard_ms + 2 * h);
             assert_true(ends(&m, ARBITER_GONE_EOF) > m.heard_ms + 2 * h);
             assert_true(ends(&m, ARBITER_GONE_EOF) > NOW + h * 5 / 4);
         }
@@ -99,15 +99,15 @@ TEST(grant_expires_exactly_one_margin_after_the_last_possible_vote)
 
     m = upstream(8000, NOW);
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 19000);
-    assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 19000);
+    assert_int_equal(ends(&m, ARBITER_GONE_DROPPED), NOW + 19000);
     m = upstream(8000, NOW - 8000); /* both bounds give the same time */
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 11000);
     m = upstream(8000, NOW - 12000); /* silent for 1.5 heartbeats */
-    assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 7000);
+    assert_int_equal(ends(&m, ARBITER_GONE_DROPPED), NOW + 7000);
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 11000);
     m = ours(4000, 1000, NOW - 1000);
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 4100);
-    assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 4100);
+    assert_int_equal(ends(&m, ARBITER_GONE_DROPPED), NOW + 4100);
 }
 
 TEST(clean_shutdown_ends_the_grant_except_for_upstream_2nodelms)
@@ -145,7 +145,7 @@ TEST(grants_end_at_disconnect_in_upstream_timing_mode)
 
     settings.strict = false;
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), 0);
-    assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), 0);
+    assert_int_equal(ends(&m, ARBITER_GONE_DROPPED), 0);
     settings.strict = true;
 }
 

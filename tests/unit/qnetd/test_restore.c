@@ -449,7 +449,7 @@ TEST(disconnect_after_all_nodes_have_reported_does_not_resume_the_grace_period)
     for (int i = 0; i < 2; i++) {
         start_without_records_and_have_all_report(algorithms[i]);
         assert_int_equal(arbiter_grace_period_end_ms(d.arbiter, driver_cluster(&d)), 0);
-        driver_disconnect(&d, 1, ARBITER_GONE_SEND_FAILED);
+        driver_disconnect(&d, 1, ARBITER_GONE_DROPPED);
         assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
         assert_null(strstr(driver_membership(&d, 2, "2", 2, 12, U), "VOTE_INFO ACK"));
         assert_non_null(strstr(driver_cluster(&d)->waiting_for, "node 1 (disconnected"));
@@ -496,7 +496,7 @@ TEST(only_nodes_not_seen_since_startup_are_assumed_to_hold_a_vote)
     driver_membership(&d, 1, "1", 1, 12, U);
     driver_confirm(&d, 2);
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
-    driver_disconnect(&d, 2, ARBITER_GONE_SEND_FAILED);
+    driver_disconnect(&d, 2, ARBITER_GONE_DROPPED);
     driver_join(&d, 2, 2, LMS, "1,2");
     assert_null(strstr(driver_membership(&d, 2, "2", 2, 12, U), "VOTE_INFO ACK"));
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
