@@ -58,20 +58,17 @@ TEST(confirmation_with_a_wrong_sequence_number_is_ignored)
 
 /*
  * A client confirms a vote for a ring that it has left, but does not apply it. So that confirmation proves
- * nothing.
+ * nothing. Node 2's new report contradicts node 1's, so that no newer NACK makes the number outdated.
  */
 TEST(confirmation_for_a_previous_ring_is_ignored)
 {
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
-    uint32_t stale = d.vote_seq[2];
-    assert_non_null(strstr(driver_membership(&d, 2, "2", 2, 16, U), "2<VOTE_INFO NACK 2.16"));
-    uint32_t fresh = d.vote_seq[2];
-    d.vote_seq[2] = stale;
-    assert_string_equal(driver_confirm(&d, 2), "");
-    d.vote_seq[2] = fresh;
-    assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
+    assert_string_equal(driver_membership(&d, 2, "1,2", 1, 16, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 1.16");
+    driver_confirm(&d, 2);
+    assert_string_equal(driver_disconnect(&d, 2, ARBITER_GONE_EOF), "");
+    assert_int_equal(driver_grant(&d, 2), GRANT_EXPIRING);
 }
 
 TEST(vote_of_a_killed_holder_is_reassigned_only_after_it_expires)

@@ -358,6 +358,18 @@ TEST(extended_lease_is_persisted_before_it_is_offered)
     assert_non_null(strstr(disk, "extended 2 300 "));
 }
 
+TEST(answer_to_an_earlier_write_does_not_release_the_extended_lease)
+{
+    struct arbiter_event earlier = {.type = ARBITER_EV_SAVED, .u.persisted.result = ARBITER_PERSIST_DONE};
+
+    together();
+    earlier.u.persisted.cluster_id = d.save_cluster_id;
+    earlier.u.persisted.generation = d.save_generation;
+    disk_state = DISK_HANGS;
+    leave_2_alone();
+    assert_string_equal(driver_event(&d, &earlier), "");
+}
+
 TEST(extended_lease_that_was_never_offered_does_not_delay_the_other_node)
 {
     together();

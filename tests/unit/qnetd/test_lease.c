@@ -139,6 +139,15 @@ TEST(unknown_holder_is_assumed_to_have_the_upstream_default_heartbeat)
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), 3250);
 }
 
+TEST(short_device_timeout_does_not_shorten_the_wait_for_unrecorded_votes)
+{
+    struct member m = ours(2500, 200, NOW);
+
+    m.has_state = true;
+    m.state.device_timeout_ms = 5000;
+    assert_int_equal(lease_unknown_bound_ms(&m, &settings), 19000);
+}
+
 TEST(grants_end_at_disconnect_in_upstream_timing_mode)
 {
     struct member m = upstream(8000, NOW);

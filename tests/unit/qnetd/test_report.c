@@ -205,6 +205,18 @@ TEST(every_partition_gets_an_ack_under_the_test_algorithm)
     assert_int_equal(d.persist_count + d.forget_count, 0);
 }
 
+TEST(reply_repeats_the_number_of_its_request_and_the_type_of_its_list)
+{
+    driver_join(&d, 1, 1, FF, "1,2");
+    driver_membership(&d, 1, "1,2", 1, 8, U); /* this ends with a VOTE_INFO, which has its own number */
+    driver_quorum(&d, 1, "1,2", true);
+    assert_int_equal(d.message.seq, 7);
+    assert_int_equal(d.message.u.vote.list_type, WIRE_LIST_QUORUM);
+    driver_membership(&d, 1, "1", 1, 12, U);
+    driver_keep_active(&d, 1, true);
+    assert_int_equal(d.message.seq, 7);
+}
+
 /* ---- what is refused ---- */
 
 TEST(ffsplit_rejects_node_lists_that_omit_the_sender)
@@ -453,6 +465,23 @@ TEST(vote_carries_the_ring_id_last_reported_by_its_recipient)
                         "3<NODE_LIST_REPLY NO_CHANGE 1.12");
 }
 
+/* ---- what the shell asks ---- */
+
+/* The shell reads the hang-up of that connection first, so that the node is not refused as a duplicate. */
+TEST(previous_connection_of_a_node_is_found_by_the_name_in_preinit)
+{
+    const uint64_t first = UINT64_C(1) << 32 | 1, second = UINT64_C(1) << 32 | 2;
+
+    ready(1, FF);
+    assert_int_equal(arbiter_node_connection(d.arbiter, second, 1), 0);
+    driver_connect(&d, 2);
+    driver_preinit(&d, 2, "C");
+    assert_int_equal(arbiter_node_connection(d.arbiter, second, 1), first);
+    assert_int_equal(arbiter_node_connection(d.arbiter, second, 2), 0);
+    assert_non_null(arbiter_member(d.arbiter, first, NULL));
+    assert_null(arbiter_member(d.arbiter, second, NULL));
+}
+
 /* ---- our extension ---- */
 
 TEST(reason_text_is_not_sent_to_upstream_devices)
@@ -469,4 +498,29 @@ TEST(reason_text_is_not_sent_to_upstream_devices)
         "2<VOTE_INFO NACK 2.8 (ffsplit: 1 against 1, tie-breaker lowest=1: node 1 gets the vote, node 2 "
         "does not); 1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.12");
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
+}
+
+static const char *report_weight(int slot, uint64_t weight)
+{
+    static struct wire_message message = {.type = WIRE_SET_OPTION,
+                                          .present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS_WEIGHT};
+
+    message.u.set_option.weight = (struct wire_weight){true, weight};
+    return driver_message(&d, slot, &message);
+}
+
+/* The arbiter builds all messages in one buffer, so this one could inherit parts of a VOTE_INFO. */
+TEST(weights_are_announced_once_for_each_change_in_a_message_without_a_vote)
+{
+    for (int node = 1; node <= 2; node++) {
+        driver_join(&d, node, (uint32_t)node, FF, "1,2");
+        driver_membership(&d, node, "1,2", 1, 8, U);
+    }
+    assert_string_equal(report_weight(1, 5), "1<SET_OPTION_REPLY; 1<SET_OPTION_REPLY");
+    assert_string_equal(report_weight(2, 7), "1<SET_OPTION_REPLY; 2<SET_OPTION_REPLY; 2<SET_OPTION_REPLY");
+    assert_string_equal(driver_heuristics(&d, 1, PASS), "1<HEURISTICS_CHANGE_REPLY NO_CHANGE 1.8");
+    assert_string_equal(driver_disconnect(&d, 2, ARBITER_GONE_CLOSE_NOTIFY), "1<SET_OPTION_REPLY");
+    assert_true(d.message.present == WIRE_HAS_WEIGHTS);
+    assert_int_equal(d.message.u.set_option.weights.count, 1);
+    assert_int_equal(d.message.u.set_option.weights.values[0], 5);
 }

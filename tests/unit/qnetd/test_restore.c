@@ -240,6 +240,39 @@ TEST(expiring_grant_stays_in_the_persisted_record)
     assert_non_null(strstr(d.record, "active 2,3,4\nconfig 1,2,3,4\nholder 1 19000\nholder 2 19000\n"));
 }
 
+TEST(restored_grant_stays_in_the_next_record)
+{
+    start(true);
+    driver_restore(&d, "1", 30000);
+    driver_join(&d, 2, 2, FF, "1,2,3,4");
+    driver_membership(&d, 2, "2,3,4", 2, 12, U);
+    assert_non_null(strstr(d.record, "holder 1 30000\nholder 2 19000\n"));
+}
+
+TEST(pruned_record_keeps_the_restored_identity)
+{
+    struct grant_holder holders[] = {{1, 1000}, {2, 19000}};
+    struct grant_record record = {.name = {(const uint8_t *)"C", 1}, .holders = holders, .holder_count = 2};
+    struct arbiter_event event = {.type = ARBITER_EV_RESTORE, .u.record = &record};
+
+    start(true);
+    memset(record.identity.bytes, 0x11, sizeof(record.identity.bytes));
+    driver_event(&d, &event);
+    driver_pass(&d, 1000);
+    assert_non_null(strstr(d.record, "identity 1111"));
+    assert_non_null(strstr(d.record, "\nholder 2 19000\nend "));
+}
+
+TEST(record_is_deleted_when_its_last_holder_is_confirmed_off)
+{
+    struct arbiter_event event = {.type = ARBITER_EV_NODE_OFF, .u.node_off = {{(const uint8_t *)"C", 1}, 1}};
+
+    start(true);
+    driver_restore(&d, "1", 19000);
+    driver_event(&d, &event);
+    assert_int_equal(d.forget_count, 1);
+}
+
 /* Messages that arrive while the disk is busy must not make the arbiter write, and so wait, for ever. */
 TEST(unchanged_record_is_not_rewritten_while_its_write_is_pending)
 {
@@ -503,4 +536,59 @@ TEST(only_nodes_not_seen_since_startup_are_assumed_to_hold_a_vote)
     driver_join(&d, 3, 3, LMS, "1,2,3");
     driver_membership(&d, 3, "3", 3, 12, U);
     assert_int_equal(driver_grant(&d, 3), GRANT_HELD);
+}
+
+/* ---- in an etcd group ---- */
+
+static void start_in_a_group(void)
+{
+    struct arbiter_settings settings;
+
+    arbiter_settings_default(&settings);
+    settings.tls = WIRE_TLS_UNSUPPORTED;
+    settings.shared = true;
+    driver_init_with(&d, &settings, true);
+}
+
+static void ask_to_join(int node)
+{
+    driver_connect(&d, node);
+    driver_preinit(&d, node, "C");
+    assert_string_equal(driver_init_message(&d, node, (uint32_t)node, FF), "0<ACQUIRE");
+}
+
+/* Another arbiter of the group may have granted a vote just before, however long this one has been up. */
+TEST(grace_period_counts_from_the_takeover_of_the_cluster)
+{
+    start_in_a_group();
+    driver_pass(&d, 60000);
+    ask_to_join(2);
+    driver_acquired_without(&d, true);
+    driver_config(&d, 2, "1,2");
+    assert_null(strstr(driver_membership(&d, 2, "2", 2, 12, U), "VOTE_INFO"));
+    assert_string_equal(pass_alive(18999, "2"), "");
+    assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
+}
+
+/* The device keeps its vote across a change of arbiter only if both are in the same group. */
+TEST(our_device_is_told_the_id_of_the_group)
+{
+    struct arbiter_event event = {.type = ARBITER_EV_ACQUIRE_DONE,
+                                  .u.acquire_done = {{(const uint8_t *)"C", 1}, true, NULL, 77}};
+
+    start_in_a_group();
+    d.instance = 1;
+    ask_to_join(1);
+    driver_event(&d, &event);
+    assert_int_equal(d.message.u.init_reply.group, 77);
+}
+
+TEST(reset_arbiter_must_acquire_its_clusters_again)
+{
+    start_in_a_group();
+    ask_to_join(1);
+    driver_acquired(&d, "1", 19000);
+    arbiter_reset(d.arbiter);
+    assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
+    ask_to_join(1);
 }
