@@ -292,7 +292,10 @@ void report_on_ask(struct arbiter *a, struct session *session, const struct wire
     reply_vote(a, session, WIRE_ASK_FOR_VOTE_REPLY, message, vote);
 }
 
-/* Changes the heartbeat interval. A longer one can lengthen the lease, so the record is checked again. */
+/*
+ * Changes the heartbeat interval. A longer one can lengthen the lease, so the record is checked again. That
+ * is needed even if the member has no grant, because its grant may be on its way to the disk.
+ */
 static void set_heartbeat(struct arbiter *a, struct session *session, uint32_t heartbeat_ms)
 {
     struct member *member = session->member;
@@ -302,7 +305,7 @@ static void set_heartbeat(struct arbiter *a, struct session *session, uint32_t h
     if (longer)
         member->heartbeat_ms_longest = heartbeat_ms;
     session_schedule(a, session);
-    if (longer && member->grant.state != GRANT_NONE)
+    if (longer)
         delivery_evaluate(a, session->cluster);
 }
 
