@@ -61,22 +61,49 @@ static void print(struct agent_driver *driver, const char *format, ...)
 
 static void step(struct agent_driver *driver, struct agent_event *event);
 
+static void record_list(struct agent_driver *driver, const struct wire_node_list *sent)
+{
+    struct agent_driver_list *list = &driver->lists[sent->list_type];
+
+    *list = (struct agent_driver_list){
+        .ring_id = sent->ring_id, .config_version = sent->config_version, .quorate = sent->quorate};
+    for (uint32_t i = 0; i < sent->node_count; i++) {
+        size_t used = strlen(list->nodes);
+
+        snprintf(list->nodes + used, sizeof(list->nodes) - used, "%s%u", i > 0 ? "," : "",
+                 sent->nodes[i].node_id);
+    }
+    if (sent->list_type == WIRE_LIST_MEMBERSHIP) {
+        driver->list_heuristics = sent->heuristics;
+        driver->list_weight = sent->weight;
+    }
+}
+
 static void on_send(struct agent_driver *driver, const struct actions *actions,
                     const struct agent_action *action)
 {
     struct wire_message *m = malloc(sizeof(*m));
 
     assert(m != NULL && wire_decode(actions_bytes(actions, action->data), action->data.size, m));
+    assert(wire_has_required(m));
     if (m->type == WIRE_ECHO_REQUEST)
         driver->echo_seq = m->seq;
-    else if (m->type != WIRE_VOTE_INFO_REPLY)
+    else if (m->type == WIRE_VOTE_INFO_REPLY)
+        driver->confirmed_seq = m->seq;
+    else
         driver->seq = m->seq;
-    if (m->type == WIRE_NODE_LIST && m->u.node_list.list_type == WIRE_LIST_MEMBERSHIP) {
-        driver->list_heuristics = m->u.node_list.heuristics;
-        driver->list_weight = m->u.node_list.weight;
-    }
-    if (m->type == WIRE_INIT)
+    if (m->type == WIRE_PREINIT)
+        assert(m->u.preinit.cluster_name.size == strlen(driver->config.cluster_name));
+    if (m->type == WIRE_INIT) {
+        driver->init = m->u.init;
         driver->claim = (enum wire_claim)m->u.init.state.claim;
+    }
+    if (m->type == WIRE_NODE_LIST)
+        record_list(driver, &m->u.node_list);
+    if (m->type == WIRE_HEURISTICS_CHANGE)
+        driver->heuristics = m->u.heuristics_change.heuristics;
+    if (m->type == WIRE_SET_OPTION)
+        driver->option = m->u.set_option;
     if ((m->present & WIRE_HAS_DEVICE_STATE) != 0)
         driver->state = m->type == WIRE_INIT ? m->u.init.state : m->u.set_option.state;
     if ((m->present & WIRE_HAS_ENDED) != 0)

@@ -29,6 +29,14 @@ struct agent_driver_request {
     uint64_t began_ms;
 };
 
+/* A node list that the agent has sent. */
+struct agent_driver_list {
+    char nodes[32]; /* their IDs, such as "1,2" */
+    struct wire_ring_id ring_id;
+    uint64_t config_version;
+    bool quorate;
+};
+
 struct agent_driver {
     struct agent *agent;
     struct agent_config config;
@@ -44,9 +52,15 @@ struct agent_driver {
     uint64_t run_sequence;
     uint32_t seq; /* the number of the latest message, not counting echoes */
     uint32_t echo_seq;
+    uint32_t confirmed_seq; /* from the latest VOTE_INFO_REPLY */
+    struct wire_init init;  /* the latest INIT; its pointers are no longer valid */
+    /* The latest node list of each type. */
+    struct agent_driver_list lists[WIRE_LIST_QUORUM + 1];
     enum wire_heuristics list_heuristics; /* from the latest membership list */
     struct wire_weight list_weight;       /* from the latest membership list */
     enum wire_claim claim;                /* from the latest INIT */
+    enum wire_heuristics heuristics;      /* from the latest HEURISTICS_CHANGE */
+    struct wire_set_option option;        /* the latest SET_OPTION */
     /* The latest list of nodes that the agent has reported to the arbiter as off. */
     struct wire_numbers off;
     uint32_t off_seq;               /* the number of the message that carried `off` */

@@ -6,6 +6,8 @@ qdevice_tests = \
 	tests/unit/qdevice/test_agent_hostile \
 	tests/unit/qdevice/test_agent_link \
 	tests/unit/qdevice/test_agent_refused \
+	tests/unit/qdevice/test_agent_reload \
+	tests/unit/qdevice/test_agent_reports \
 	tests/unit/qdevice/test_agent_rounds \
 	tests/unit/qdevice/test_agent_state \
 	tests/unit/qdevice/test_agent_status \
@@ -30,6 +32,9 @@ $(qdevice_tests): $(filter %.a,$(qdevice_test_libs))
 tests_unit_qdevice_test_agent_hostile_SOURCES = tests/unit/qdevice/test_agent_hostile.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_link_SOURCES = tests/unit/qdevice/test_agent_link.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_refused_SOURCES = tests/unit/qdevice/test_agent_refused.c \
+	tests/unit/qdevice/agent_driver.c
+tests_unit_qdevice_test_agent_reload_SOURCES = tests/unit/qdevice/test_agent_reload.c tests/unit/qdevice/agent_driver.c
+tests_unit_qdevice_test_agent_reports_SOURCES = tests/unit/qdevice/test_agent_reports.c \
 	tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_rounds_SOURCES = tests/unit/qdevice/test_agent_rounds.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_extended_SOURCES = tests/unit/qdevice/test_agent_extended.c tests/unit/qdevice/agent_driver.c

@@ -100,6 +100,18 @@ TEST(device_does_not_reconnect_after_reporting_a_corosync_exit)
     assert_string_equal(agent_driver_pass(&d, 60000), "");
 }
 
+/* The arbiter may have restarted, or the previous report may have been lost. */
+TEST(lease_end_is_reported_once_in_each_session)
+{
+    agent_driver_nodelist(&d, "1,2", 16);
+    d.ended.count = 0;
+    agent_driver_nodelist(&d, "1,2", 20);
+    assert_int_equal(d.ended.count, 0);
+    agent_driver_reconnect(&d);
+    assert_non_null(strstr(d.output, "SEND NODE_LIST 0; SEND SET_OPTION; SEND NODE_LIST 2"));
+    assert_true(wire_numbers_have(&d.ended, LEASE_NUMBER));
+}
+
 TEST(changed_token_timeout_is_sent_to_the_arbiter_immediately)
 {
     d.config.timing.ring_change_ms = 22000;
@@ -157,4 +169,20 @@ TEST(restart_does_not_store_the_end_of_a_lease_twice)
     agent_driver_init(&d, true);
     agent_driver_config(&d);
     assert_string_equal(agent_driver_step(&d, &restored), "");
+}
+
+TEST(restart_ends_the_stored_lease_and_forgets_the_oldest_number_if_the_list_is_full)
+{
+    struct agent_event restored = {.type = AGENT_EV_RESTORED, .u.restored.stored.lease_number = LEASE_NUMBER};
+    struct wire_numbers *ended = &restored.u.restored.stored.ended;
+
+    for (; ended->count < WIRE_NUMBERS_MAX; ended->count++)
+        ended->values[ended->count] = 100 + ended->count;
+    agent_driver_fini(&d);
+    agent_driver_init(&d, true);
+    agent_driver_config(&d);
+    agent_driver_step(&d, &restored);
+    assert_true(wire_numbers_have(&d.storing.ended, LEASE_NUMBER));
+    assert_false(wire_numbers_have(&d.storing.ended, 100));
+    assert_true(wire_numbers_have(&d.storing.ended, 101));
 }

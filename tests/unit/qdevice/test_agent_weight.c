@@ -81,6 +81,16 @@ TEST(only_the_first_measured_weight_updates_the_current_ring)
     assert_int_equal(reported(), 5);
     assert_string_equal(measure(5), "");
     assert_string_equal(measure(9), "SEND SET_OPTION");
+    assert_int_equal(d.option.weight.value, 9);
+    agent_driver_fini(&d);
+}
+
+TEST(weight_is_sent_again_in_a_new_session)
+{
+    begin(true);
+    measure(5);
+    agent_driver_reconnect(&d);
+    assert_int_equal(d.option.weight.value, 5);
     agent_driver_fini(&d);
 }
 
