@@ -107,6 +107,14 @@ TEST(vote_for_an_earlier_ring_also_ends_the_extended_lease)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
+TEST(shorter_offer_for_an_earlier_ring_also_runs_from_the_last_answered_request)
+{
+    agent_driver_nodelist(&d, "1", 16);
+    agent_driver_pass(&d, 1000);
+    offer(20, 12);
+    expect_yes_for(19000);
+}
+
 TEST(nack_ends_the_extended_lease)
 {
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 12),
@@ -123,6 +131,25 @@ TEST(reload_ends_the_extended_lease_only_if_the_node_list_changes)
     d.nodes[1].node_id = 3;
     agent_driver_config(&d);
     assert_int_equal(d.cast, AGENT_CAST_NO);
+}
+
+TEST(reordering_the_node_list_does_not_end_the_extended_lease)
+{
+    agent_driver_list_nodes(&d, 4);
+    agent_driver_nodelist(&d, "1,2", 16);
+    number++;
+    offer(300, 16);
+    d.nodes[2].node_id = 4;
+    d.nodes[3].node_id = 3;
+    agent_driver_config(&d);
+    expect_yes_for(300000);
+}
+
+TEST(init_states_the_extended_lease_that_the_device_holds)
+{
+    agent_driver_reconnect(&d);
+    assert_int_equal(d.init.state.extended_s, 300);
+    assert_int_equal(d.init.state.extended_number, number);
 }
 
 TEST(connecting_to_an_upstream_arbiter_ends_the_extended_lease)

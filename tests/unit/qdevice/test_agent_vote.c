@@ -42,6 +42,15 @@ TEST(ack_casts_yes_for_the_duration_of_the_lease)
     agent_driver_fini(&d);
 }
 
+TEST(confirmation_repeats_the_number_of_its_vote)
+{
+    granted(OURS);
+    d.seq = 4711;
+    agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
+    assert_int_equal(d.confirmed_seq, 4711);
+    agent_driver_fini(&d);
+}
+
 TEST(echo_replies_renew_the_lease)
 {
     granted(OURS);
@@ -154,6 +163,17 @@ TEST(nack_is_confirmed_only_after_no_is_cast_for_the_new_ring)
     agent_driver_fini(&d);
 }
 
+TEST(node_without_quorum_also_casts_no_for_a_new_ring_that_overtakes_its_nack)
+{
+    granted(OURS);
+    agent_driver_quorum(&d, false);
+    d.hold_casts = true;
+    agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
+    assert_string_equal(agent_driver_nodelist(&d, "1", 12), "SEND NODE_LIST 2; NO");
+    assert_string_equal(agent_driver_cast_done(&d), "SEND VOTE_INFO_REPLY");
+    agent_driver_fini(&d);
+}
+
 /* The synchronisation may still be waiting for another member, so votequorum still shows the old quorum. */
 TEST(device_repeats_its_no_in_new_rings_until_votequorum_reports_quorum_loss)
 {
@@ -197,6 +217,18 @@ TEST(lease_is_not_renewed_after_the_arbiter_defers_its_decision)
         assert_int_equal(d.cast, AGENT_CAST_YES);
         agent_driver_fini(&d);
     }
+}
+
+TEST(deferred_decision_does_not_shorten_the_wait_in_a_later_ring)
+{
+    granted(OURS);
+    agent_driver_vote(&d, WIRE_VOTE_ASK_LATER, 8);
+    agent_driver_pass_answered(&d, 2500);
+    agent_driver_quorum(&d, false);
+    agent_driver_nodelist(&d, "1", 12);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_int_equal(d.cast, AGENT_CAST_NOTHING);
+    agent_driver_fini(&d);
 }
 
 TEST(lease_is_still_renewed_after_a_no_change_reply)
@@ -597,6 +629,15 @@ TEST(losing_corosync_disconnects_from_the_arbiter_until_it_returns)
     assert_string_equal(agent_driver_pass(&d, 60000), "");
     assert_string_equal(agent_driver_nodelist(&d, "1", 16), "RESOLVE a; NOTHING");
     assert_int_equal(agent_driver_logged(&d, "lease has expired"), 0);
+    agent_driver_fini(&d);
+}
+
+TEST(restarted_corosync_waits_for_the_arbiter_even_if_its_last_ring_never_synchronised)
+{
+    granted(OURS);
+    agent_driver_nodelist(&d, "1", 12);
+    agent_driver_core_ended(&d);
+    assert_string_equal(agent_driver_nodelist(&d, "1", 16), "RESOLVE a; NOTHING");
     agent_driver_fini(&d);
 }
 

@@ -238,6 +238,16 @@ TEST(forced_vote_survives_lease_expiry_without_a_warning)
     assert_int_equal(agent_driver_logged(&d, "lease ends"), 0);
 }
 
+TEST(forced_vote_ends_when_corosync_exits)
+{
+    start(2, "1", 0);
+    force(NODE(2));
+    agent_driver_core_ended(&d);
+    assert_false(agent_is_forced(d.agent));
+    agent_driver_nodelist(&d, "1", 12);
+    assert_int_not_equal(d.cast, AGENT_CAST_YES);
+}
+
 TEST(forced_flag_is_reported_until_the_arbiter_decides)
 {
     start(2, "1", 0);

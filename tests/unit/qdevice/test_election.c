@@ -52,6 +52,18 @@ TEST(elected_node_delays_its_vote_until_the_peer_can_notice_the_partition)
     assert_elected(1);
 }
 
+TEST(elected_node_votes_as_soon_as_the_peer_must_have_noticed_the_partition)
+{
+    d[1].config.timing.skew_ms = 1500; /* between two polls */
+    agent_driver_config(&d[1]);
+    wait_for_election();
+    set_ring(false);
+    pass(1499);
+    assert_int_equal(d[1].cast, AGENT_CAST_NOTHING);
+    pass(1);
+    assert_elected(1);
+}
+
 TEST(no_election_starts_while_one_node_reaches_the_arbiter)
 {
     reach_arbiter(2);
@@ -170,6 +182,18 @@ TEST(former_lease_holder_is_not_elected_early_after_a_normal_ack)
     assert_no_election();
 }
 
+TEST(former_lease_holder_is_elected_early_if_its_ack_arrives_after_the_lease)
+{
+    set_ring(false);
+    reach_arbiter(2);
+    agent_driver_vote_extended(&d[2], WIRE_VOTE_ACK, ring_seq, (struct wire_extended){2, WIRE_FOREVER_S, 7});
+    set_ring(true);
+    d[2].now_ms += 2600;
+    agent_driver_vote(&d[2], WIRE_VOTE_ACK, ring_seq);
+    settle();
+    assert_elected(2);
+}
+
 TEST(promise_not_to_vote_is_sent_only_after_the_voter_confirms)
 {
     agent_driver_resolved(&d[2], 0);
@@ -254,6 +278,17 @@ TEST(handover_at_shutdown_times_out)
     assert_true(d[1].stopped);
 }
 
+TEST(handover_gets_its_full_time_if_the_lease_has_ended_just_before_the_shutdown)
+{
+    for (uint32_t id = 1; id <= 2; id++)
+        reach_arbiter(id);
+    settle();
+    d[1].now_ms += 2600;
+    agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
+    pass(3999);
+    assert_false(d[1].stopped);
+}
+
 TEST(shutdown_of_the_only_node_that_reaches_the_arbiter_elects_the_peer)
 {
     reach_arbiter(1);
@@ -324,6 +359,17 @@ TEST(reload_during_a_partition_does_not_end_the_election)
     agent_driver_nodelist(&d[2], "1,2,3", 100);
     settle();
     assert_no_election();
+}
+
+/* The new partner has promised nothing. */
+TEST(election_ends_if_the_partner_is_replaced_during_a_partition)
+{
+    wait_for_election();
+    set_ring(false);
+    d[1].nodes[1].node_id = 3;
+    agent_driver_config(&d[1]);
+    assert_false(is_elected(1));
+    assert_int_equal(d[1].cast, AGENT_CAST_NO);
 }
 
 /* If the node waited for the arbiter's verdict instead, votequorum would keep counting its YES. */
@@ -439,6 +485,17 @@ TEST(confirm_off_lets_the_unelected_node_vote_again)
     settle();
     assert_no_election();
     assert_int_equal(d[2].cast, AGENT_CAST_YES);
+}
+
+TEST(proposal_of_a_node_that_was_confirmed_off_is_forgotten)
+{
+    wait_for_election();
+    agent_driver_nodelist(&d[2], "2", ring_seq + 4); /* the process group lags behind votequorum */
+    d[2].ours = false;
+    reach_arbiter(2);
+    assert_null(confirm_off(2, 1));
+    agent_driver_nodelist(&d[2], "1,2", ring_seq + 8);
+    assert_false(status(2).promised);
 }
 
 /* The disk still has the same promise, but the write that erases it is under way. */
