@@ -5,7 +5,9 @@
  * ms.
  */
 #include <string.h>
+#include <sys/param.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "tests/unit/qdevice/agent_driver.h"
 #include "tests/unit/support/unit.h"
@@ -94,4 +96,157 @@ TEST(reply_to_an_echo_that_was_never_sent_does_not_renew_the_lease)
     assert_string_equal(agent_driver_echo_reply(&d, d.echo_seq + 1), "");
     assert_string_equal(agent_driver_echo_reply(&d, d.echo_seq), "YES still until +2500");
     agent_driver_fini(&d);
+}
+
+/* ---- messages that close the connection ---- */
+
+/* Starts a new device, and leads its first connection to this step. */
+static void reach(enum agent_link step)
+{
+    agent_driver_init(&d, true);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    agent_driver_resolved(&d, 1);
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    if (step >= AGENT_SECURING)
+        agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
+    if (step >= AGENT_INIT)
+        agent_driver_event(&d, AGENT_EV_SECURED);
+    if (step == AGENT_READY)
+        agent_driver_init_reply(&d, WIRE_ERROR_NONE);
+}
+
+/* Asserts that the device has closed its connection and tries again. Then frees the device. */
+static void expect_new_attempt(void)
+{
+    assert_int_equal(d.connection.conn, 0);
+    assert_non_null(strstr(agent_driver_pass(&d, 200), "RESOLVE a"));
+    agent_driver_fini(&d);
+}
+
+/* The message may have been a NACK, and echoes would go on renewing the ACK before it. */
+TEST(unreadable_message_closes_the_connection)
+{
+    reach(AGENT_READY);
+    agent_driver_event(&d, AGENT_EV_UNREADABLE);
+    expect_new_attempt();
+}
+
+TEST(error_request_or_incomplete_vote_from_the_arbiter_closes_the_connection)
+{
+    static const enum wire_type types[] = {WIRE_SERVER_ERROR, WIRE_ECHO_REQUEST, WIRE_VOTE_INFO};
+
+    for (size_t i = 0; i < ARRAY_COUNT(types); i++) {
+        reach(AGENT_READY);
+        d.message.type = types[i];
+        d.message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_REPLY_ERROR_CODE);
+        agent_driver_message(&d);
+        expect_new_attempt();
+    }
+}
+
+TEST(vote_or_echo_reply_during_the_handshake_closes_the_connection)
+{
+    for (enum agent_link step = AGENT_PREINIT; step < AGENT_READY; step++) {
+        reach(step);
+        assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_ACK, 8), "CLOSE; NO");
+        expect_new_attempt();
+        reach(step);
+        agent_driver_echo_reply(&d, 1);
+        expect_new_attempt();
+    }
+}
+
+TEST(handshake_reply_at_the_wrong_step_or_with_the_wrong_number_closes_the_connection)
+{
+    for (enum agent_link step = AGENT_PREINIT; step <= AGENT_READY; step++) {
+        reach(step);
+        d.seq += step == AGENT_PREINIT;
+        agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
+        expect_new_attempt();
+        reach(step);
+        d.seq += step == AGENT_INIT;
+        agent_driver_init_reply(&d, WIRE_ERROR_NONE);
+        expect_new_attempt();
+    }
+}
+
+TEST(refused_init_closes_the_connection)
+{
+    static const enum wire_error errors[] = {WIRE_ERROR_DUPLICATE_NODE_ID, WIRE_ERROR_TIE_BREAKER_DIFFERS,
+                                             WIRE_ERROR_ALGORITHM_DIFFERS, WIRE_ERROR_NAME_TAKEN,
+                                             WIRE_ERROR_INTERNAL};
+
+    for (size_t i = 0; i < ARRAY_COUNT(errors); i++) {
+        reach(AGENT_INIT);
+        agent_driver_init_reply(&d, errors[i]);
+        expect_new_attempt();
+    }
+}
+
+TEST(arbiter_that_requires_tls_is_left_if_tls_is_off)
+{
+    agent_driver_init(&d, true);
+    d.config.tls = DEVICE_TLS_OFF;
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    agent_driver_resolved(&d, 2);
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    assert_string_equal(agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED), "CLOSE; CONNECT 1; NO");
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    assert_string_equal(agent_driver_preinit_reply(&d, WIRE_TLS_SUPPORTED), "SEND INIT");
+    agent_driver_fini(&d);
+}
+
+/* ---- arbiters that offer less ---- */
+
+/* Leads a new device to its INIT. Returns an ordinary reply, which the test may change before it sends it. */
+static struct wire_init_reply *prepare_init_reply(void)
+{
+    static struct wire_message ordinary;
+
+    reach(AGENT_READY);
+    ordinary = d.message;
+    agent_driver_fini(&d);
+    reach(AGENT_INIT);
+    d.message = ordinary;
+    return &d.message.u.init_reply;
+}
+
+static const struct wire_bytes only_zero = {(const uint8_t *)"\0", 2};
+
+TEST(arbiter_that_lacks_the_algorithm_is_left)
+{
+    prepare_init_reply()->supported_algorithms = only_zero;
+    agent_driver_message(&d);
+    expect_new_attempt();
+}
+
+TEST(arbiter_that_lacks_heuristics_is_left_if_they_are_on)
+{
+    prepare_init_reply()->supported_options = only_zero;
+    d.config.heuristics_active = true;
+    agent_driver_config(&d);
+    agent_driver_message(&d);
+    expect_new_attempt();
+}
+
+TEST(keep_active_partition_is_not_sent_to_an_arbiter_that_lacks_it)
+{
+    prepare_init_reply()->supported_options = only_zero;
+    assert_string_equal(agent_driver_message(&d), "SEND ECHO_REQUEST; SEND NODE_LIST 0; SEND NODE_LIST 2");
+    d.config.keep_active_partition = false;
+    assert_string_equal(agent_driver_config(&d), "");
+    agent_driver_fini(&d);
+}
+
+TEST(arbiter_can_shorten_the_lease_but_not_lengthen_it)
+{
+    for (uint32_t honoured_ms = 2000; honoured_ms <= 3000; honoured_ms += 1000) {
+        prepare_init_reply()->lease.lease_ms = honoured_ms;
+        agent_driver_message(&d);
+        agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+        assert_int_equal(d.until_ms - d.now_ms, MIN(honoured_ms, 2500));
+        agent_driver_fini(&d);
+    }
 }

@@ -147,6 +147,36 @@ TEST(vote_is_kept_on_failover_within_an_arbiter_group)
     agent_driver_fini(&d);
 }
 
+/* Leaves the silent host "a" for host "b" of the same group. */
+static void fail_over(void)
+{
+    decided_by_group(7, "1", WIRE_VOTE_ACK);
+    agent_driver_pass(&d, 1250);
+    agent_driver_resolved(&d, 1);
+    introduce();
+    assert_int_equal(d.connection.host, 1);
+}
+
+TEST(device_begins_with_the_first_host_after_corosync_restarts)
+{
+    fail_over();
+    agent_driver_core_ended(&d);
+    assert_string_equal(agent_driver_nodelist(&d, "1", 12), "RESOLVE a; NOTHING");
+    agent_driver_fini(&d);
+}
+
+TEST(shutdown_completes_if_the_connected_host_is_removed_meanwhile)
+{
+    fail_over();
+    d.hold_casts = true;
+    agent_driver_event(&d, AGENT_EV_SHUTDOWN);
+    d.config.host_count = 1;
+    agent_driver_config(&d);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_string_equal(agent_driver_cast_done(&d), "STOP");
+    agent_driver_fini(&d);
+}
+
 /* Answers `count` echoes, each after this round trip. Those that are sent meanwhile get no answer. */
 static void answer_echoes(int count, uint32_t round_trip_ms)
 {
@@ -244,6 +274,7 @@ TEST(node_list_is_not_sent_to_an_unrelated_arbiter_until_the_vote_is_withdrawn)
         while (d.cast == AGENT_CAST_YES)
             assert_false(next_attempt_reports());
         assert_false(next_attempt_reports());
+        assert_int_equal(d.connection.conn, 0);
         agent_driver_cast_done(&d);
         assert_true(next_attempt_reports());
         agent_driver_fini(&d);
@@ -258,6 +289,7 @@ TEST(node_list_is_not_sent_if_the_lease_expires_during_the_handshake)
     agent_driver_pass(&d, 1300);
     assert_int_equal(d.cast, AGENT_CAST_NO);
     assert_null(strstr(agent_driver_init_reply(&d, WIRE_ERROR_NONE), "NODE_LIST"));
+    assert_int_equal(d.connection.conn, 0);
     assert_true(next_attempt_reports());
     agent_driver_fini(&d);
 }

@@ -144,6 +144,31 @@ TEST(any_other_failure_restores_the_normal_pace_and_keeps_it)
     }
 }
 
+TEST(plain_text_connection_that_closes_after_init_keeps_the_normal_pace)
+{
+    for (uint64_t until_ms = d.now_ms + 120000; d.now_ms < until_ms;) {
+        assert_non_null(strstr(agent_driver_pass(&d, 1001), "RESOLVE"));
+        agent_driver_resolved(&d, 1);
+        agent_driver_event(&d, AGENT_EV_CONNECTED);
+        agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
+        agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    }
+}
+
+TEST(first_failure_of_any_kind_ends_the_wait_for_the_first_vote)
+{
+    for (uint32_t addresses = 1; addresses <= 2; addresses++) {
+        for (enum outcome outcome = 0; outcome < OUTCOME_COUNT; outcome++) {
+            agent_driver_core_ended(&d);
+            agent_driver_nodelist(&d, "1,2", 12);
+            agent_driver_resolved(&d, addresses);
+            assert_int_equal(d.cast, AGENT_CAST_NOTHING);
+            end_attempt(outcome);
+            assert_int_equal(d.cast, AGENT_CAST_NO);
+        }
+    }
+}
+
 TEST(new_ring_certificate_or_reload_ends_the_pause_and_restarts_the_minute)
 {
     expect_long_pauses_after_a_minute();
@@ -153,6 +178,29 @@ TEST(new_ring_certificate_or_reload_ends_the_pause_and_restarts_the_minute)
     expect_long_pauses_after_a_minute();
     agent_driver_config(&d);
     expect_long_pauses_after_a_minute();
+}
+
+TEST(working_session_restarts_the_minute)
+{
+    expect_long_pauses_after_a_minute();
+    agent_driver_reconnect(&d);
+    agent_driver_pass_answered(&d, 1000);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    expect_long_pauses_after_a_minute();
+}
+
+TEST(long_pauses_have_jitter)
+{
+    expect_long_pauses_after_a_minute();
+    assert_int_not_equal(fail_next_host(), fail_next_host());
+}
+
+TEST(new_certificate_does_not_cut_short_the_lookup_after_a_long_pause)
+{
+    expect_long_pauses_after_a_minute();
+    assert_string_equal(agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms), "RESOLVE a");
+    agent_driver_event(&d, AGENT_EV_CREDENTIALS);
+    assert_string_equal(agent_driver_pass(&d, 1), "");
 }
 
 TEST(new_certificate_does_not_connect_a_device_whose_core_has_gone)

@@ -156,6 +156,21 @@ static void start_session(const char *first, const char *second)
     run_for(1000);
 }
 
+static void accept_oldest_attempt(void)
+{
+    agent_driver_step(&d, &(struct agent_event){.type = AGENT_EV_CONNECTED, .conn = d.requests[0].conn});
+}
+
+/* Lets the time pass until the agent's actions include this text. Returns how long that took. */
+static uint64_t wait_for(const char *action)
+{
+    uint64_t start_ms = d.now_ms;
+
+    while (strstr(agent_driver_pass(&d, 1), action) == NULL)
+        assert_in_range(d.now_ms - start_ms, 0, 10000);
+    return d.now_ms - start_ms;
+}
+
 /* ---- finding the arbiter ---- */
 
 TEST(slow_arbiter_is_reached_whatever_is_at_the_other_address)
@@ -183,6 +198,74 @@ TEST(addresses_start_250_ms_apart_and_stay_open)
     assert_string_equal(agent_driver_pass(&d, 1), "CONNECT 1");
     assert_string_equal(agent_driver_pass(&d, 350), "NO");
     assert_string_equal(agent_driver_pass(&d, 351), "RESOLVE a");
+}
+
+TEST(only_the_failure_of_the_newest_attempt_hastens_the_next_address)
+{
+    start("", NULL);
+    agent_driver_resolved(&d, 3);
+    wait_for("CONNECT 1");
+    disconnect(d.requests[0].conn, OBSTACLE_PORT);
+    assert_string_equal(d.output, "NO");
+    disconnect(d.requests[0].conn, OBSTACLE_PORT);
+    assert_string_equal(d.output, "CONNECT 2");
+}
+
+TEST(slow_answer_gives_its_address_more_time_in_the_next_round_only)
+{
+    start("", NULL);
+    agent_driver_resolved(&d, 2);
+    agent_driver_pass(&d, 500);
+    disconnect(d.requests[0].conn, OBSTACLE_PORT);
+    wait_for("RESOLVE");
+    agent_driver_resolved(&d, 2);
+    assert_int_equal(wait_for("CONNECT 1"), 1000);
+    wait_for("RESOLVE");
+    agent_driver_resolved(&d, 2);
+    assert_int_equal(wait_for("CONNECT 1"), 250);
+}
+
+TEST(slow_answer_before_a_session_does_not_delay_the_failover_after_it)
+{
+    start("01", NULL);
+    put(0, LIVE, 2000);
+    run_for(15000);
+    put(0, SILENT, 0);
+    put(1, LIVE, 0);
+    disconnect(d.connection.conn, OBSTACLE_UNKNOWN);
+    expect_session_within(800, 1);
+}
+
+TEST(address_that_came_second_is_tried_again_if_the_handshake_of_the_winner_fails)
+{
+    start("", NULL);
+    agent_driver_resolved(&d, 2);
+    wait_for("CONNECT 1");
+    accept_oldest_attempt();
+    accept_oldest_attempt();
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "CONNECT 1; NO");
+}
+
+TEST(winner_closes_the_other_attempt_at_its_address)
+{
+    start("", NULL);
+    agent_driver_resolved(&d, 1);
+    wait_for("RESOLVE");
+    agent_driver_resolved(&d, 1);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_CONNECTED), "ABANDON 0; SEND PREINIT");
+}
+
+TEST(hosts_of_a_group_are_tried_without_a_pause_in_every_outage)
+{
+    start("0", "1");
+    d.group = 7;
+    run_for(30000);
+    put(0, LIVE, 0);
+    run_for(5000);
+    disconnect(d.connection.conn, OBSTACLE_UNKNOWN);
+    wait_for("RESOLVE a");
+    agent_driver_resolved(&d, 1);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "RESOLVE b");
 }
 
 TEST(changed_record_is_followed_within_a_round_after_line_and_dns_were_dark)
@@ -269,6 +352,15 @@ TEST(slow_handshake_does_not_delay_the_first_no)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
+TEST(later_attempt_does_not_hasten_the_first_no)
+{
+    start("", NULL);
+    agent_driver_resolved(&d, 2);
+    wait_for("CONNECT 1");
+    accept_oldest_attempt();
+    assert_string_equal(agent_driver_pass(&d, 7000), "");
+}
+
 static void start_searching(void)
 {
     start_session("01", NULL);
@@ -321,6 +413,22 @@ TEST(silent_session_is_left_if_five_round_trips_fit_into_the_lease)
     put(0, SILENT, 0);
     put(1, LIVE, 200);
     expect_session_within(LEASE_MS - 400, 1);
+}
+
+TEST(loss_of_a_silent_session_is_followed_by_a_round_and_the_shortest_pause)
+{
+    start("01", NULL);
+    put(0, PORT_CLOSED, 0);
+    put(1, PORT_CLOSED, 0);
+    run_for(10000); /* the pauses grow */
+    put(0, LIVE, 0);
+    run_for(3000);
+    wait_for("CONNECT 1");
+    disconnect(d.requests[0].conn, OBSTACLE_PORT);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "CONNECT 1");
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "CONNECT 0");
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_in_range(wait_for("RESOLVE"), 1, 101);
 }
 
 /* The kernel of a frozen arbiter still accepts connections, and does so sooner than a distant arbiter. */
@@ -463,17 +571,68 @@ TEST(rotated_or_repeated_records_do_not_disturb_an_attempt)
     expect_session_within(4750, 0);
 }
 
+TEST(late_answer_with_the_known_addresses_does_not_restart_the_round)
+{
+    start("", NULL);
+    agent_driver_resolved(&d, 1);
+    wait_for("RESOLVE");
+    wait_for("CONNECT 0");
+    assert_string_equal(agent_driver_resolved(&d, 1), "");
+}
+
+TEST(late_answer_for_one_host_does_not_end_the_wait_for_the_lookup_of_another)
+{
+    start("0", "1");
+    wait_for("RESOLVE b");
+    answer_lookup(d.requests[0]);
+    assert_string_equal(agent_driver_pass(&d, 7000), "");
+}
+
+TEST(failure_of_an_older_lookup_does_not_end_the_wait_for_the_newest)
+{
+    start("", NULL);
+    wait_for("RESOLVE a");
+    answer_lookup(d.requests[0]);
+    assert_string_equal(agent_driver_pass(&d, 7000), "");
+}
+
+TEST(lookup_that_fails_during_a_handshake_does_not_restart_the_round)
+{
+    start("", NULL);
+    agent_driver_resolved(&d, 1);
+    wait_for("RESOLVE");
+    accept_oldest_attempt();
+    agent_driver_resolved(&d, 0);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "");
+}
+
+TEST(name_is_looked_up_once_more_before_any_address_wins_after_each_long_outage)
+{
+    start_session("01", NULL);
+    for (int outage = 0; outage < 2; outage++) {
+        agent_driver_pass(&d, 6000);
+        assert_non_null(strstr(agent_driver_event(&d, AGENT_EV_CONNECTED), "RESOLVE a"));
+        assert_int_equal(d.request_count, AGENT_LOOKUPS_MAX); /* no attempt is left */
+        expect_session_within(100, 0);
+        run_for(1000);
+    }
+}
+
+TEST(node_whose_lease_is_running_out_does_not_wait_for_another_lookup)
+{
+    start_session("0", NULL);
+    disconnect(d.connection.conn, OBSTACLE_UNKNOWN);
+    wait_for("RESOLVE");
+    wait_for("RESOLVE");
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_CONNECTED), "SEND PREINIT");
+}
+
 /* ---- the debug log ---- */
 
 static void expect_logged(const char *text)
 {
     if (strstr(d.log, text) == NULL)
         fail_msg("\"%s\" is not in the log:\n%s", text, d.log);
-}
-
-static void accept_oldest_attempt(void)
-{
-    agent_driver_step(&d, &(struct agent_event){.type = AGENT_EV_CONNECTED, .conn = d.requests[0].conn});
 }
 
 TEST(debug_log_has_each_lookup_and_its_outcome)
