@@ -217,35 +217,38 @@ static enum q_err decode_closed(struct grant_record *record, const char *body)
 TEST(invalid_content_is_rejected_despite_a_correct_checksum)
 {
     static const char *const bodies[] = {
-        "quorate-grants 2\ncluster 6c\nactive -\n", /* another version */
-        "quorate-grants 1\ncluster 6C\nactive -\n", /* hex digits must be lower case */
-        "quorate-grants 1\ncluster 6\nactive -\n",  /* half a byte */
-        "quorate-grants 1\ncluster 6c\nactive -\n", /* the configuration is missing */
+        "quorate-grants 2\ncluster 6c\nactive -\nconfig -\n", /* another version */
+        "quorate-grants 1\ncluster 6C\nactive -\nconfig -\n", /* hex digits must be lower case */
+        "quorate-grants 1\ncluster 6g\nactive -\nconfig -\n",
+        "quorate-grants 1\ncluster 6\nactive -\nconfig -\n", /* half a byte */
+        "quorate-grants 1\ncluster 6c\nactive -\n",          /* the configuration is missing */
         "quorate-grants 1\ncluster 6c\nactive -\nconfig 2,1\n",
-        "quorate-grants 1\ncluster 6c\nactive \n", /* an empty list must be "-" */
-        "quorate-grants 1\ncluster 6c\nactive 1,\n",
-        "quorate-grants 1\ncluster 6c\nactive 2,1\n", /* IDs must ascend, without duplicates */
-        "quorate-grants 1\ncluster 6c\nactive 1,1\n",
-        "quorate-grants 1\ncluster 6c\nactive 01\n",
-        "quorate-grants 1\ncluster 6c\nactive 4294967296\n",
-        "quorate-grants 1\ncluster 6c\nactive 99999999999999999999\n",
+        "quorate-grants 1\ncluster 6c\nactive \nconfig -\n", /* an empty list must be "-" */
+        "quorate-grants 1\ncluster 6c\nactive 1,\nconfig -\n",
+        "quorate-grants 1\ncluster 6c\nactive 2,1\nconfig -\n", /* IDs must ascend, without duplicates */
+        "quorate-grants 1\ncluster 6c\nactive 1,1\nconfig -\n",
+        "quorate-grants 1\ncluster 6c\nactive 01\nconfig -\n",
+        "quorate-grants 1\ncluster 6c\nactive 4294967296\nconfig -\n",
+        "quorate-grants 1\ncluster 6c\nactive 99999999999999999999\nconfig -\n",
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nholder 1\n",
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nholder 1 \n",
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nholder 1 -1\n",
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nholder 1 4294967296\n",
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nholder 2 5\nholder 1 5\n",
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nholder 1 5\nholder 1 6\n",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nextended 1 0\n",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nextended 1 30\nwithdrawal 0\n",
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nsomething else\n",
         "quorate-grants 1\ncluster 6c\n",
         "quorate-grants 1\n",
         "",
     };
+    struct grant_record record;
 
-    for (size_t i = 0; i < ARRAY_COUNT(bodies); i++) {
-        struct grant_record record;
-
+    assert_int_equal(decode_closed(&record, "quorate-grants 1\ncluster 6c\nactive -\nconfig -\n"), Q_OK);
+    grant_record_fini(&record);
+    for (size_t i = 0; i < ARRAY_COUNT(bodies); i++)
         assert_int_equal(decode_closed(&record, bodies[i]), Q_ERR_INVALID);
-    }
 }
 
 TEST(oversized_record_is_rejected)
