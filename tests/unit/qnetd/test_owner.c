@@ -7,11 +7,14 @@
 #include <string.h>
 
 #include "qnetd/logic/owner.h"
+#include "qnetd/logic/state.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
 #include "tests/unit/support/unit.h"
 
 #define ME 1
 #define OTHER 2
+#define THIRD 3
+#define CLUSTER_ID 7
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define U WIRE_HEURISTICS_UNDEFINED
 
@@ -41,6 +44,8 @@ static void print_action(const struct owner_action *a, const struct actions *lis
     int size = (int)a->record.size;
     const char *record = (const char *)actions_bytes(list, a->record);
 
+    if (a->type == OWNER_ACT_WRITE || a->type == OWNER_ACT_ACQUIRE_DONE)
+        assert_true(a->name.size == 1 && *actions_bytes(list, a->name) == 'C');
     switch (a->type) {
     case OWNER_ACT_KEEPALIVE:
         print("keep-alive@%u", (unsigned)a->made);
@@ -62,6 +67,7 @@ static void print_action(const struct owner_action *a, const struct actions *lis
         break;
     case OWNER_ACT_PERSISTED:
         print("persisted %u", (unsigned)a->generation);
+        assert_int_equal(a->cluster_id, CLUSTER_ID);
         break;
     case OWNER_ACT_END:
         print("end");
@@ -76,6 +82,7 @@ static const char *step(struct owner_event event)
     output[0] = '\0';
     event.now_ms = now_ms;
     event.name = (struct wire_bytes){(const uint8_t *)"C", 1};
+    event.cluster_id = CLUSTER_ID;
     actions_init(&list, sizeof(struct owner_action));
     owner_step(owner, &event, &list);
     for (size_t i = 0; i < list.count; i++)
@@ -130,6 +137,7 @@ static int begin(void **state)
     (void)state;
     now_ms = 1000;
     owner = owner_new(ME, now_ms);
+    assert_int_equal(owner_deadline_ms(owner), now_ms);
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_TIME}), "keep-alive@0");
     assert_string_equal(keepalive_done(10, 9), "");
     return 0;
@@ -156,8 +164,24 @@ TEST(record_updates_are_written_to_etcd_one_at_a_time)
     own();
     assert_string_equal(persist("a", 1), "write@12 owner 1 [a]");
     assert_string_equal(persist("b", 2), ""); /* one at a time */
+    assert_string_equal(next_keepalive(11, 9), "");
     assert_string_equal(written(OWNER_DONE, 13, 0, ""), "write@13 owner 1 [b]");
     assert_string_equal(written(OWNER_DONE, 14, 0, ""), "persisted 2");
+}
+
+TEST(record_is_written_only_for_a_cluster_that_this_arbiter_serves)
+{
+    assert_string_equal(persist("a", 1), "");
+    step((struct owner_event){.type = OWNER_EV_ACQUIRE});
+    persist("b", 2);
+    assert_string_equal(written(OWNER_DONE, 12, 0, ""), "ours []");
+}
+
+TEST(answer_to_no_pending_write_confirms_no_record)
+{
+    assert_string_equal(written(OWNER_DONE, 11, 0, ""), "");
+    own();
+    assert_string_equal(written(OWNER_DONE, 13, 0, ""), "");
 }
 
 /* Writes records that cost 1 KB each until one has to wait; returns how many went through. */
@@ -217,6 +241,31 @@ TEST(cluster_is_not_taken_from_a_live_arbiter)
     assert_string_equal(keepalive_done(12, 9), "keep-alive@10");
     assert_string_equal(keepalive_done(13, 9), "keep-alive@10");
     assert_string_equal(keepalive_done(15, 14), "another's");
+    /* The next node makes the arbiter ask again. */
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "write@0 owner 1 []");
+}
+
+/* The other arbiter may have registered after etcd had carried out that keep-alive. */
+TEST(keepalive_sent_before_the_record_was_read_does_not_show_that_its_owner_is_gone)
+{
+    step((struct owner_event){.type = OWNER_EV_ACQUIRE});
+    step((struct owner_event){.type = OWNER_EV_URGENT});
+    written(OWNER_REFUSED, 13, OTHER, "x");
+    assert_string_equal(keepalive_done(11, 0), "keep-alive@10");
+}
+
+TEST(arbiter_that_took_the_cluster_first_counts_as_alive_only_after_its_next_keepalive)
+{
+    struct owner_peer peers[] = {{ME, 16}, {THIRD, 14}};
+    struct owner_event done = {
+        .type = OWNER_EV_KEEPALIVE_DONE, .revision = 16, .peers = peers, .peer_count = 2};
+
+    step((struct owner_event){.type = OWNER_EV_ACQUIRE});
+    written(OWNER_REFUSED, 5, OTHER, "x");
+    keepalive_done(12, 9);
+    assert_string_equal(keepalive_done(13, 0), "write@5 owner 1 [x]; if 2 is gone");
+    written(OWNER_REFUSED, 15, THIRD, "x");
+    assert_string_equal(step(done), "keep-alive@10");
 }
 
 TEST(dead_arbiter_is_evicted_and_its_cluster_taken_over)
@@ -232,6 +281,16 @@ TEST(dead_arbiter_is_evicted_and_its_cluster_taken_over)
     assert_string_equal(keepalive_done(98, 9), "evict 2@9; keep-alive@10");
     assert_string_equal(keepalive_done(100, 0), "write@5 owner 1 [x]; if 2 is gone");
     assert_string_equal(written(OWNER_DONE, 101, 0, ""), "ours [x]");
+}
+
+TEST(release_is_repeated_until_etcd_confirms_it)
+{
+    own();
+    step((struct owner_event){.type = OWNER_EV_FORGET, .record = bytes("-")});
+    assert_string_equal(written(OWNER_UNANSWERED, 0, 0, ""), "write@12 owner 0 [-]");
+    assert_string_equal(written(OWNER_DONE, 13, 0, ""), "");
+    /* Another arbiter may serve the cluster from now on, so the record has to be read again. */
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "write@0 owner 1 []");
 }
 
 TEST(cluster_can_be_reacquired_while_its_release_is_in_flight)
@@ -310,6 +369,7 @@ TEST(arbiter_stops_when_another_arbiter_has_taken_its_cluster)
 {
     own();
     persist("a", 1);
+    now_ms += OWNER_KEEPALIVE_MS; /* not even a keep-alive that is due may follow */
     assert_string_equal(written(OWNER_REFUSED, 20, OTHER, "x"), "end");
 }
 
@@ -358,6 +418,64 @@ TEST_WITH(client_is_disconnected_if_another_arbiter_owns_its_cluster, begin_arbi
     assert_null(driver_cluster(&d));
 }
 
+TEST_WITH(client_that_does_not_wait_for_the_answer_to_init_is_disconnected, begin_arbiter, finish_arbiter)
+{
+    assert_string_equal(driver_echo(&d, 1), "1<CLOSE");
+}
+
+/* Connects the node with the ID `slot` to the cluster `name`. Returns the answer to its INIT. */
+static const char *apply(int slot, const char *name)
+{
+    driver_connect(&d, slot);
+    driver_preinit(&d, slot, name);
+    return driver_init_message(&d, slot, (uint32_t)slot, FF);
+}
+
+/* The device keeps its vote across a change of arbiter only if both name the same group. */
+TEST_WITH(answer_to_a_held_init_has_its_number_and_tells_only_our_device_the_group, begin_arbiter,
+          finish_arbiter)
+{
+    struct arbiter_event acquired = {.type = ARBITER_EV_ACQUIRE_DONE,
+                                     .u.acquire_done = {.name = bytes("C"), .ours = true, .group = 77}};
+
+    assert_string_equal(driver_event(&d, &acquired), "1<INIT_REPLY 0");
+    assert_int_equal(d.message.seq, 7);
+    assert_false(d.message.present & WIRE_HAS_GROUP);
+    d.instance = 1;
+    assert_string_equal(apply(2, "C"), "2<INIT_REPLY 0");
+    assert_int_equal(d.message.u.init_reply.group, 77);
+}
+
+TEST_WITH(waiting_nodes_join_in_the_order_in_which_they_connected, begin_arbiter, finish_arbiter)
+{
+    driver_connect(&d, 2);
+    driver_preinit(&d, 2, "C");
+    driver_pass(&d, 1);
+    apply(3, "C");
+    driver_init_message(&d, 2, 2, FF);
+    assert_string_equal(driver_acquired_without(&d, true), "1<INIT_REPLY 0; 2<INIT_REPLY 0; 3<INIT_REPLY 0");
+}
+
+static uint64_t bucket_of(const char *name)
+{
+    return cluster_name_hash(bytes(name)) % APPLICANT_BUCKETS;
+}
+
+TEST_WITH(clusters_whose_names_share_a_hash_bucket_wait_separately, begin_arbiter, finish_arbiter)
+{
+    struct arbiter_settings settings = d.settings;
+    char name[16] = "100000";
+    struct arbiter_event refusal = {.type = ARBITER_EV_ACQUIRE_DONE, .u.acquire_done.name = bytes("999999")};
+
+    for (unsigned number = 100000; bucket_of(name) != bucket_of("999999"); number++)
+        snprintf(name, sizeof(name), "%u", number);
+    settings.nodes_per_cluster_max = 1;
+    driver_init_with(&d, &settings, false);
+    assert_string_equal(apply(2, name), "0<ACQUIRE");
+    assert_string_equal(apply(3, "999999"), "0<ACQUIRE");
+    assert_string_equal(driver_event(&d, &refusal), "3<CLOSE");
+}
+
 /* The record says that node 2 holds the vote for 5 s, so node 1 gets it only after that time. */
 TEST_WITH(arbiter_that_takes_over_a_cluster_waits_for_recorded_grants_to_expire, begin_arbiter,
           finish_arbiter)
@@ -378,6 +496,19 @@ TEST_WITH(cluster_without_a_record_waits_and_is_recorded_as_incomplete, begin_ar
     driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);
     assert_int_equal(d.forget_count, 1);
     assert_non_null(strstr(d.record, "incomplete"));
+}
+
+TEST_WITH(released_cluster_keeps_its_active_partition_if_it_has_an_agreement, begin_arbiter, finish_arbiter)
+{
+    uint32_t node_id = 2;
+    struct grant_record record = {.name = bytes("C"), .active = {&node_id, 1}, .agreement.id = 7};
+    struct arbiter_event acquired = {.type = ARBITER_EV_ACQUIRE_DONE,
+                                     .u.acquire_done = {record.name, true, &record, 0}};
+
+    driver_event(&d, &acquired);
+    driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);
+    assert_int_equal(d.forget_count, 1);
+    assert_non_null(strstr(d.record, "active 2\n"));
 }
 
 /* Both nodes report one ring, so both get the vote at once, although the record is still incomplete. */
