@@ -125,6 +125,7 @@ static void on_persist(struct driver *driver, const struct actions *actions,
                        const struct arbiter_action *action)
 {
     driver->persist_count++;
+    driver->is_rewrite = action->is_rewrite;
     snprintf(driver->record, sizeof(driver->record), "%.*s", (int)action->data.size,
              (const char *)actions_bytes(actions, action->data));
     if (driver->hold_persist) {

@@ -36,6 +36,7 @@ struct driver {
     uint32_t heartbeat_ms;               /* sent in INIT; 8000 by default */
     bool hold_persist;                   /* PERSIST waits for driver_persisted() */
     uint32_t persist_count;              /* PERSIST actions so far */
+    bool is_rewrite;                     /* copied from the latest PERSIST */
     uint32_t forget_count;               /* FORGET actions so far */
     char record[1024];                   /* the record of the latest PERSIST or FORGET */
     uint32_t save_count;                 /* SAVE actions so far */

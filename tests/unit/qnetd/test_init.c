@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "qnetd/logic/state.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -242,6 +243,32 @@ TEST(cluster_is_removed_when_its_last_node_disconnects)
     assert_int_equal(driver_cluster(&d)->algorithm, LMS);
 }
 
+/* Gives both nodes the vote, and shuts node 2 down. The record is then written again without node 2. */
+static void shut_one_of_two_holders_down(enum arbiter_persist_result result)
+{
+    driver_join(&d, 1, 1, FF, "1,2");
+    driver_join(&d, 2, 2, FF, "1,2");
+    driver_membership(&d, 1, "1,2", 1, 8, U);
+    driver_membership(&d, 2, "1,2", 1, 8, U);
+    assert_false(d.is_rewrite);
+    d.persist_result = result;
+    driver_disconnect(&d, 2, ARBITER_GONE_CLOSE_NOTIFY);
+}
+
+/* If such a write fails, the stored record is still trusted, and a restart needs no grace period. */
+TEST(write_that_only_drops_a_holder_is_marked_as_a_rewrite)
+{
+    shut_one_of_two_holders_down(ARBITER_PERSIST_DONE);
+    assert_true(d.is_rewrite);
+}
+
+TEST(removed_cluster_leaves_no_timer_behind)
+{
+    shut_one_of_two_holders_down(ARBITER_PERSIST_FAILED); /* sets a timer for the next attempt */
+    driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);
+    assert_int_equal(arbiter_deadline_ms(d.arbiter), ARBITER_NEVER);
+}
+
 /* With no node connected, the next client may change the algorithm, but the old grants still count. */
 TEST(client_with_a_new_algorithm_still_waits_for_expiring_grants)
 {
@@ -326,6 +353,33 @@ TEST(expiring_grants_count_towards_the_cluster_size_limit)
     assert_int_equal(driver_cluster(&d)->connected_count, 1);
 }
 
+/* Connects node 1 of the cluster whose name is `number`. Returns the arbiter's answer to INIT. */
+static const char *join_numbered_cluster(int slot, unsigned number)
+{
+    char name[16];
+
+    snprintf(name, sizeof(name), "%u", number);
+    driver_connect(&d, slot);
+    driver_preinit(&d, slot, name);
+    return driver_init_message(&d, slot, 1, FF);
+}
+
+TEST(clusters_without_certificates_are_limited_per_address_until_they_are_removed)
+{
+    for (unsigned i = 0; i < UNVERIFIED_CLUSTERS_MAX; i++) {
+        assert_string_equal(join_numbered_cluster(1, i), "1<INIT_REPLY 0");
+        driver_config(&d, 1, "1,2");
+        driver_membership(&d, 1, "1", 1, 8, U);
+        driver_disconnect(&d, 1, ARBITER_GONE_EOF); /* the expiring grant keeps the cluster */
+    }
+    assert_string_equal(join_numbered_cluster(1, 1000), "1<CLOSE");
+    d.origin = 1;
+    assert_string_equal(join_numbered_cluster(1, 1001), "1<INIT_REPLY 0");
+    d.origin = 0;
+    driver_pass(&d, 20000);
+    assert_string_equal(join_numbered_cluster(2, 1000), "2<INIT_REPLY 0");
+}
+
 /* ---- our extension ---- */
 
 TEST(init_reply_returns_the_requested_lease_capped_to_the_limit)
@@ -345,6 +399,7 @@ TEST(init_reply_returns_the_requested_lease_capped_to_the_limit)
         m->u.init.lease = cases[i].stated;
         init_code(1, true);
         assert_true((d.message.present & WIRE_HAS_LEASE) != 0);
+        assert_false(d.message.present & WIRE_HAS_GROUP); /* this arbiter belongs to no group */
         assert_int_equal(d.message.u.init_reply.lease.lease_ms, cases[i].honoured.lease_ms);
         assert_int_equal(d.message.u.init_reply.lease.hold_ms, cases[i].honoured.hold_ms);
     }

@@ -244,6 +244,25 @@ TEST(preinit_reply_states_the_tls_policy)
         }
 }
 
+TEST(preinit_reply_identifies_the_arbiter_only_if_asked)
+{
+    static struct wire_message preinit = {.type = WIRE_PREINIT};
+    struct arbiter_settings settings = d.settings;
+
+    preinit.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_CLUSTER_NAME);
+    wire_set_fields(&preinit, "test=1");
+    for (int shared = 0; shared < 2; shared++) {
+        settings.shared = shared != 0;
+        driver_init_with(&d, &settings, true);
+        driver_connect(&d, 1);
+        driver_preinit(&d, 1, "C");
+        assert_false(d.message.present & WIRE_HAS_FIELDS);
+        driver_connect(&d, 2);
+        assert_string_equal(driver_message(&d, 2, &preinit), "2<PREINIT_REPLY");
+        assert_true(d.message.present & WIRE_HAS_FIELDS);
+    }
+}
+
 TEST(preinit_without_a_cluster_name_fails_and_can_be_retried)
 {
     struct wire_message *m = calloc(1, sizeof(*m));
@@ -615,6 +634,18 @@ TEST(client_limit_closes_connections_without_init_but_never_members)
         assert_string_equal(driver_connect(&d, 4), "4<CLOSE"); /* members are never displaced */
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);
     assert_string_equal(driver_connect(&d, 4), "");
+}
+
+TEST(echo_too_large_to_answer_closes_the_connection)
+{
+    static const struct wire_message echo = {.type = WIRE_ECHO_REQUEST,
+                                             .present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER)};
+    static const uint8_t raw[WIRE_SIZE_DEFAULT + 1];
+    struct arbiter_event event = {.type = ARBITER_EV_MESSAGE, .u.message = {&echo, {raw, sizeof(raw)}}};
+
+    driver_join(&d, 1, 1, FF, "1,2");
+    event.conn = driver_cluster(&d)->members->conn;
+    assert_string_equal(driver_event(&d, &event), "1<CLOSE");
 }
 
 TEST(connection_flood_from_one_address_evicts_only_that_address)
