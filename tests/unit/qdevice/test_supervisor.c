@@ -130,6 +130,58 @@ TEST(slow_voter_is_kept_if_it_answers_before_its_replacement_is_ready)
     assert_false(pass_time(&w).start_successor);
 }
 
+TEST(answer_to_an_earlier_command_does_not_excuse_a_voter_that_then_stalls)
+{
+    struct world w = casting_yes();
+    struct voting_command earlier = w.sent;
+    uint64_t told_ms = w.now_ms;
+
+    tell(&w, AGENT_CAST_NO);
+    w.sent = earlier;
+    answer(&w, true);
+    assert_true(pass_time(&w).start_successor);
+    assert_int_equal(w.now_ms - told_ms, TIMING_HOLD_MS / 2);
+}
+
+TEST(voter_gets_the_long_deadline_for_a_yes)
+{
+    struct world w = casting_yes();
+
+    tell(&w, AGENT_CAST_YES);
+    assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + 1500);
+}
+
+TEST(each_successor_gets_twice_the_time_of_the_one_before)
+{
+    struct world w = casting_yes();
+
+    tell(&w, AGENT_CAST_NO);
+    for (uint64_t timeout_ms = TIMING_HOLD_MS / 2; !w.hung; timeout_ms *= 2) {
+        assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + timeout_ms);
+        assert_true(pass_time(&w).start_successor);
+    }
+}
+
+TEST(new_voter_is_not_blamed_for_the_silence_of_the_dead_one)
+{
+    struct world w = casting_yes();
+
+    tell(&w, AGENT_CAST_NO);
+    w.now_ms += 90;
+    happen(&w, SUPERVISOR_EV_VOTER_DIED);
+    assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + TIMING_HOLD_MS / 2);
+}
+
+TEST(failed_successor_does_not_take_the_place_of_a_dead_voter)
+{
+    struct world w = casting_yes();
+
+    tell(&w, AGENT_CAST_NO);
+    assert_true(pass_time(&w).start_successor);
+    assert_true(happen(&w, SUPERVISOR_EV_SUCCESSOR_FAILED).end_successor);
+    assert_true(happen(&w, SUPERVISOR_EV_VOTER_DIED).start_successor);
+}
+
 TEST(corosync_counts_as_hung_if_no_replacement_voter_can_connect)
 {
     for (enum agent_cast cast = AGENT_CAST_NOTHING; cast <= AGENT_CAST_YES; cast++) {
@@ -239,6 +291,16 @@ TEST(voter_that_answers_after_a_failed_fork_gets_the_usual_time_for_a_no)
     answer(&w, true);
     tell(&w, AGENT_CAST_NO);
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + TIMING_HOLD_MS / 2);
+}
+
+TEST(voter_that_is_started_after_a_failed_fork_gets_time_for_a_no)
+{
+    struct world w = casting_yes();
+
+    assert_false(fail_next_fork(&w));
+    happen(&w, SUPERVISOR_EV_VOTER_DIED);
+    tell(&w, AGENT_CAST_NO);
+    assert_false(happen(&w, SUPERVISOR_EV_TIME).start_successor);
 }
 
 TEST(failed_fork_is_fatal_if_the_voter_has_died)
