@@ -33,6 +33,7 @@ static const char *parsed(const char *text)
 TEST(command_is_split_at_blanks_and_ends_at_a_newline)
 {
     assert_string_equal(parsed("  /bin/ping\t-c 1  10.0.0.1 "), "[/bin/ping][-c][1][10.0.0.1]");
+    assert_string_equal(parsed("a\vb\fc\rd"), "[a][b][c][d]");
     assert_string_equal(parsed("/bin/true\n/bin/false"), "[/bin/true]");
 }
 

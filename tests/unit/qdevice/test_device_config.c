@@ -4,6 +4,7 @@
  * invalid values (docs/spec/qdevice-daemon.md section 5).
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/array.h"
@@ -101,6 +102,41 @@ TEST(minimal_config_gets_the_default_values)
     device_config_fini(&config);
 }
 
+TEST(configured_values_reach_the_agent)
+{
+    text(NET "port", "5404");
+    text(NET "force_ip_version", "6");
+    text(NET "connect_timeout", "1500");
+    number("totem.config_version", KEY_U64, 42);
+    number("nodelist.node.1.datacenterid", KEY_U32, 9);
+    accept();
+    assert_int_equal(config.agent.port, 5404);
+    assert_int_equal(config.agent.ip_version, 6);
+    assert_int_equal(config.agent.timing.connect_timeout_ms, 1500);
+    assert_true(config.agent.has_config_version);
+    assert_int_equal(config.agent.config_version, 42);
+    assert_int_equal(config.agent.nodes[1].data_center_id, 9);
+    device_config_fini(&config);
+}
+
+TEST(node_is_called_by_its_name_or_else_by_its_address)
+{
+    text("nodelist.node.0.name", "n1");
+    text("nodelist.node.1.ring1_addr", "10.0.1.2");
+    accept();
+    assert_string_equal(config.agent.node_name, "10.0.0.2");
+    device_config_fini(&config);
+    text("nodelist.node.1.name", "n2");
+    accept();
+    assert_string_equal(config.agent.node_name, "n2");
+    device_config_fini(&config);
+    remove_key("nodelist.node.1.ring0_addr"); /* now the address comes after the name */
+    text("nodelist.node.1.ring0_addr", "10.0.0.2");
+    accept();
+    assert_string_equal(config.agent.node_name, "n2");
+    device_config_fini(&config);
+}
+
 TEST(error_names_each_missing_required_key)
 {
     static const char *const needed[] = {"totem.cluster_name", NET "host", "quorum.device.votes",
@@ -135,6 +171,7 @@ struct value {
 TEST(each_key_accepts_valid_values_and_rejects_invalid_ones)
 {
     static const struct value values[] = {
+        {"quorum.device.model", {"net"}, {"disk", ""}},
         {NET "port", {"1", "5403", "65535"}, {"0", "65536", "-1", "", "x", "5403 ", "0x10"}},
         {NET "tls", {"on", "OFF", "yes", "0", "Required"}, {"maybe", "", "2"}},
         {NET "tie_breaker",
@@ -242,6 +279,17 @@ TEST(lease_and_heartbeat_are_derived_from_the_token_timeout)
     }
 }
 
+TEST(times_for_a_ring_change_are_derived_from_the_token_timeout)
+{
+    number("runtime.config.totem.token", KEY_U32, 3000);
+    number("runtime.config.totem.consensus", KEY_U32, 3600);
+    accept();
+    assert_int_equal(config.agent.timing.token_ms, 3000);
+    assert_int_equal(config.agent.timing.ring_change_ms, 6600);
+    assert_int_equal(config.agent.timing.skew_ms, 3800);
+    device_config_fini(&config);
+}
+
 TEST(without_arbiter_option_accepts_seconds_or_always)
 {
     static const struct {
@@ -296,6 +344,13 @@ TEST(lms_does_not_require_the_device_votes_key)
     device_config_fini(&config);
 }
 
+TEST(ffsplit_refuses_a_device_with_two_votes)
+{
+    remove_key("quorum.device.votes");
+    number("quorum.device.votes", KEY_U32, 2);
+    refuse("quorum.device.votes");
+}
+
 TEST(ffsplit_requires_exactly_one_vote_per_node)
 {
     number("nodelist.node.0.quorum_votes", KEY_U32, 1);
@@ -309,6 +364,16 @@ TEST(ffsplit_requires_exactly_one_vote_per_node)
     refuse("node 2 (n2) has 0 votes");
     text(NET "algorithm", "lms");
     accept();
+    device_config_fini(&config);
+}
+
+TEST(running_device_accepts_a_node_with_two_votes_and_warns)
+{
+    limits.is_running = true;
+    number("nodelist.node.1.quorum_votes", KEY_U32, 2);
+    accept();
+    assert_int_equal(config.unequal_node, 2);
+    assert_non_null(strstr(config.warning, "has 2 votes"));
     device_config_fini(&config);
 }
 
@@ -328,6 +393,8 @@ TEST(node_list_is_read_in_order_without_duplicates)
     number("nodelist.node.2.nodeid", KEY_U32, 1);
     text("nodelist.node.10.ring0_addr", "10.0.0.7");
     text("nodelist.node.11.other", "x");
+    text("nodelist.node.12", "x");
+    text("nodelist.node..name", "x");
     number("nodelist.local_node_pos", KEY_U32, 1);
     accept();
     assert_int_equal(config.agent.node_count, 3);
@@ -346,8 +413,13 @@ TEST(clear_node_high_bit_applies_to_ids_derived_from_addresses)
 
 TEST(node_without_an_id_is_rejected_with_its_list_position)
 {
-    text("nodelist.node.7.ring0_addr", "node7.example");
-    refuse("nodelist.node.7");
+    static const char *const not_ipv4[] = {"node7.example", "10.0.0.+7", "10.0.0.256", "10.0.0.7.example"};
+
+    for (size_t i = 0; i < ARRAY_COUNT(not_ipv4); i++) {
+        text("nodelist.node.7.ring0_addr", not_ipv4[i]);
+        refuse("nodelist.node.7");
+        remove_key("nodelist.node.7.ring0_addr");
+    }
 }
 
 TEST(empty_nodelist_is_rejected)
@@ -389,6 +461,7 @@ TEST(malformed_heuristics_command_is_rejected)
 
 TEST(heuristics_command_with_an_invalid_key_name_is_ignored_with_a_warning)
 {
+    text(HEURISTICS "exec_", "/bin/true");
     text(HEURISTICS "exec_a.b", "/bin/true");
     accept();
     assert_int_equal(config.heuristics.exec_count, 0);
@@ -405,6 +478,13 @@ TEST(too_many_heuristics_commands_are_rejected)
         text(name, "/bin/true");
     }
     refuse("exec_NAME");
+}
+
+TEST(keys_beyond_the_limit_are_refused)
+{
+    while (keys.count < KEYS_MAX)
+        text("key", "value");
+    assert_int_equal(keys_add_number(&keys, "key", KEY_U8, 1), Q_ERR_LIMIT);
 }
 
 TEST(subsystem_debug_level_overrides_the_global_one)
@@ -555,3 +635,65 @@ TEST(lease_is_too_long_if_it_outlasts_the_survivors_wait_for_a_verdict)
     assert_true(lease_is_too_long(3000, 4000, 8000));
     assert_true(lease_is_too_long(500, 1000, limits.heartbeat_ms_min));
 }
+
+/* ---- without memory ---- */
+
+/*
+ * The linker's --wrap would miss the allocations inside strdup(), so these tests replace the allocator. That
+ * needs glibc, and the sanitizers have an allocator of their own.
+ */
+#if defined(__GLIBC__) && !defined(Q_SANITIZED)
+void *__libc_malloc(size_t size);
+void *__libc_calloc(size_t count, size_t size);
+void *__libc_realloc(void *old, size_t size);
+
+/* Each allocation counts this down, and the allocation that reaches 0 fails. */
+static volatile unsigned countdown;
+
+static bool fails(void)
+{
+    return countdown > 0 && --countdown == 0;
+}
+
+void *malloc(size_t size)
+{
+    return fails() ? NULL : __libc_malloc(size);
+}
+
+void *calloc(size_t count, size_t size)
+{
+    return fails() ? NULL : __libc_calloc(count, size);
+}
+
+void *realloc(void *old, size_t size)
+{
+    return fails() ? NULL : __libc_realloc(old, size);
+}
+
+TEST(configuration_is_refused_if_any_allocation_fails)
+{
+    enum q_err err;
+    unsigned nth = 0;
+
+    text(HEURISTICS "exec_ping", "/bin/ping a");
+    do {
+        countdown = ++nth;
+        err = device_config_parse(&keys, &limits, &config, &why);
+        assert_int_equal(err, countdown == 0 ? Q_ERR_NO_MEMORY : Q_OK);
+    } while (err != Q_OK);
+    countdown = 0;
+    assert_true(nth > 1);
+    device_config_fini(&config);
+}
+
+TEST(key_is_not_added_if_its_name_or_its_text_cannot_be_copied)
+{
+    size_t count = keys.count;
+
+    for (unsigned nth = 1; nth <= 2; nth++) {
+        countdown = nth;
+        assert_int_equal(keys_add_text(&keys, "key", "value", strlen("value")), Q_ERR_NO_MEMORY);
+        assert_int_equal(keys.count, count);
+    }
+}
+#endif
