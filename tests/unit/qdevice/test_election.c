@@ -208,6 +208,19 @@ TEST(promise_not_to_vote_is_sent_only_after_the_voter_confirms)
     assert_elected(1);
 }
 
+TEST(promise_is_released_only_after_the_elected_node_has_cast_no)
+{
+    wait_for_election();
+    d[1].hold_casts = true;
+    d[1].config.without_arbiter_s = 0;
+    agent_driver_config(&d[1]);
+    settle();
+    assert_true(status(2).promised);
+    agent_driver_cast_done(&d[1]);
+    settle();
+    assert_false(status(2).promised);
+}
+
 TEST(node_stops_being_elected_when_its_corosync_exits)
 {
     wait_for_election();
