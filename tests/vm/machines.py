@@ -320,6 +320,12 @@ def quorate(machine):
     return re.search(r"^Quorate:\s+Yes", machine.run("corosync-quorumtool -s")[1], re.M) is not None
 
 
+def wait_quorate(nodes):
+    """Wait until these nodes have quorum. Corosync forms its first ring some seconds after systemd has started it."""
+    for node in nodes:
+        node.wait_says("corosync-quorumtool -s", "Quorate: +Yes")
+
+
 def three_votes(machine):
     text = machine.run("corosync-quorumtool -s || true")[1]
     return re.search(r"^Total votes:\s+3$", text, re.M) and re.search(r"^\s+0\s+1\s+Qdevice", text, re.M)

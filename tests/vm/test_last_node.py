@@ -3,7 +3,17 @@
 import shutil
 
 from vm import pvecm
-from vm.machines import NODES, allow_ssh, check, copy_packages, debian_trees, quorate, reboot, wait_three_votes
+from vm.machines import (
+    NODES,
+    allow_ssh,
+    check,
+    copy_packages,
+    debian_trees,
+    quorate,
+    reboot,
+    wait_quorate,
+    wait_three_votes,
+)
 from vm.trees import PACKAGES
 
 DEVICE, ARBITER = "corosync-qdevice", "corosync-qnetd"
@@ -92,8 +102,7 @@ def test_last_node__packages_and_units_do_not_harm_a_lone_node(make_machines):
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     last, other = nodes
     reboot(machines.values())
-    for node in nodes:
-        node.wait_says("corosync-quorumtool -s", "Quorate: +Yes")
+    wait_quorate(nodes)
     for machine in machines.values():
         machine.must(f"apt-get install -y {ARBITER if machine is arbiter else DEVICE}")
     allow_ssh(machines.values())

@@ -18,8 +18,8 @@ from vm.machines import (
     debian_trees,
     debians_left,
     holds,
-    quorate,
     reboot,
+    wait_quorate,
     wait_three_votes,
 )
 from vm.pvecm import ARBITER_DB
@@ -109,12 +109,7 @@ def first_cluster(machines):
         machine.must("apt-get install -y " + " ".join(DEBIANS[name]))
     nodes[1].must("systemctl disable corosync pacemaker")
     nodes[1].must("systemctl start pacemaker")
-    for node in nodes:
-        holds(
-            f"{node.name} is in a cluster of two, without a device",
-            lambda: quorate(node),
-            lambda: node.run("journalctl --no-pager -n 30 -o cat")[1],
-        )
+    wait_quorate(nodes)
     allow_ssh(machines.values())
     pvecm.set_up(nodes)
     nodes[1].must("systemctl disable corosync-qdevice")

@@ -8,7 +8,7 @@ import re
 import shutil
 
 from lab.guides import blocks
-from vm.machines import HOSTS, NODES, check, debian_trees, holds, quorate, reboot, wait_three_votes
+from vm.machines import HOSTS, NODES, check, debian_trees, holds, quorate, reboot, wait_quorate, wait_three_votes
 from vm.terminal import APT, paste, paste_in_turn
 from vm.trees import PACKAGES, call, say
 
@@ -196,12 +196,7 @@ def test_readme__commands_work_as_written(make_machines):
     machines = make_machines(debian_trees(), readme["conf", "cluster"])
     share_directory([machines[name] for name in NODES])
     reboot(machines.values())
-    for name in NODES:
-        holds(
-            f"{name} is in a cluster of two, without a device",
-            lambda: quorate(machines[name]),
-            lambda: machines[name].run("journalctl --no-pager -n 30 -o cat")[1],
-        )
+    wait_quorate([machines[name] for name in NODES])
     install(readme, machines)
     look(readme, machines)
     replace_core(readme, [machines[name] for name in NODES])

@@ -16,7 +16,18 @@ from build_info import SRC
 from lab.guides import blocks, front_page_commands
 from lab.inbox import Inbox
 from lab.pacemaker import PLAIN
-from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, debians_left, holds, reboot, wait_three_votes
+from vm.machines import (
+    HOSTS,
+    NODES,
+    allow_ssh,
+    check,
+    debian_trees,
+    debians_left,
+    holds,
+    reboot,
+    wait_quorate,
+    wait_three_votes,
+)
 from vm.test_packages import newer
 from vm.test_readme import CODE, follow, join, read_pages
 from vm.trees import PACKAGES, RELEASE, call, need
@@ -48,8 +59,7 @@ def machines(make_machines, tmp_path, monkeypatch):
     call("gpg", "--batch", "--passphrase=", "--quick-generate-key", "Throwaway", "ed25519", "sign")
     publish(tmp_path, PACKAGES)
     reboot(made.values())
-    for name in NODES:
-        made[name].wait_says("corosync-quorumtool -s", "Quorate: +Yes")
+    wait_quorate([made[name] for name in NODES])
     for machine in made.values():
         machine.must("mv /etc/apt/sources.list .; cp -a /var/lib/apt/lists .")
     handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=tmp_path / "apt")
