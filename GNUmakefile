@@ -4,6 +4,7 @@
 # This runs autogen.sh and configure with upstream's paths, and builds outside the source tree, one directory per kind of build:
 #   build/           the programs as they are installed (gcc)
 #   build-asan/      AddressSanitizer and UndefinedBehaviorSanitizer (clang)
+#   build-tsan/      ThreadSanitizer (clang)
 #   build-fuzz/      the fuzz targets with libFuzzer (clang)
 #   build-coverage/  with line counters (gcc)
 
@@ -29,8 +30,8 @@ SHELL := /bin/bash
 # What is built by `sudo make` in somebody's clone belongs to that somebody in the end, as if it had been built without sudo.
 OWNER := $(shell stat -c %u .)
 ifneq ($(and $(filter 0,$(shell id -u)),$(filter-out 0,$(SUDO_UID)),$(filter $(SUDO_UID),$(OWNER)),$(if $(Q_INNER),,yes)),)
-MADE := build build-asan build-fuzz build-coverage build-aux autom4te.cache m4 aclocal.m4 configure config.h.in Makefile.in \
-    compile_commands.json
+MADE := build build-asan build-tsan build-fuzz build-coverage build-aux autom4te.cache m4 aclocal.m4 configure config.h.in \
+    Makefile.in compile_commands.json
 GOALS := $(or $(MAKECMDGOALS),all)
 .PHONY: $(GOALS) hand-over
 $(GOALS): hand-over
@@ -168,6 +169,11 @@ build-asan/Makefile: configure
 	@mkdir -p build-asan && cd build-asan && \
 	    ../configure -q CC='$(CC_ASAN)' CFLAGS='-O1 -g1' $(CONFIGURE_FLAGS) --enable-sanitizers
 
+# The interceptors of ThreadSanitizer do not know the fortified variants.
+build-tsan/Makefile: configure
+	@mkdir -p build-tsan && cd build-tsan && \
+	    ../configure -q CC=clang CFLAGS='-O1 -g1 -fsanitize=thread -U_FORTIFY_SOURCE' $(CONFIGURE_FLAGS)
+
 build-fuzz/Makefile: configure
 	@mkdir -p build-fuzz && cd build-fuzz && \
 	    ../configure -q CC=clang CFLAGS='-O1 -g' $(CONFIGURE_FLAGS) --enable-sanitizers --enable-fuzzing
@@ -273,7 +279,7 @@ demo:
 
 # -- everything else is automake's -------------------------------------------------------------------
 clean:
-	rm -rf build build-asan build-fuzz build-coverage compile_commands.json
+	rm -rf build build-asan build-tsan build-fuzz build-coverage compile_commands.json
 
 distclean: clean
 	rm -rf configure aclocal.m4 autom4te.cache build-aux config.h.in config.h.in~ Makefile.in

@@ -39,6 +39,8 @@ def pytest_configure(config):
         os.environ["Q_SANITIZED"] = "1"
         os.environ.setdefault("ASAN_OPTIONS", "detect_leaks=1:strict_string_checks=1")
         os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1")
+    # By default, ThreadSanitizer kills a forked child that starts a thread, as the device's prober does.
+    os.environ.setdefault("TSAN_OPTIONS", f"die_after_fork=0:suppressions='{SRC}/tests/tsan.supp'")
     if not hasattr(config, "workerinput"):  # xdist's workers inherit the environment, and share this directory
         os.environ["Q_SCRATCH"] = tempfile.mkdtemp(prefix="qr-")
     config.scratch = pathlib.Path(os.environ["Q_SCRATCH"])

@@ -57,6 +57,11 @@ soak-sanitizers: sanitized-build ## every scenario under sanitizers: an hour
 	@.ci/packages test-all
 	@Q_BUILD=build-asan $(PYTEST_MANY) tests/integration/scenarios
 
+soak-threads: namespaces ## the daemons under ThreadSanitizer, while they reload, split and write state: 3 minutes
+	@.ci/packages build test sanitizers
+	+@.ci/progress 'Building with ThreadSanitizer' sh -c '$(SUB) build-tsan/Makefile && $(SUB) -C build-tsan all'
+	@Q_BUILD=build-tsan $(PYTEST_MANY) -m threads --mix all_ours tests/integration/scenarios
+
 soak-accidents: test-build ## random accidents, beside upstream (MINUTES=, SEED=, ROUNDS="7 42", DISK=1): an hour
 	@$(SCRIPT_ENV) tests/integration/soak_accidents.py $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) \
 	    $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(DISK),--disk)

@@ -19,6 +19,7 @@ jobs:
           - make test-build distcheck
           - make soak NAME=mixes
           - make soak NAME=sanitizers
+          - make soak NAME=threads
           - make soak NAME=accidents MINUTES=20
           - make soak NAME=sim
           - make soak NAME=model

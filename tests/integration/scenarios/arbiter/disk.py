@@ -34,7 +34,7 @@ def _trusted_its_records(arbiter):
 @pytest.mark.parametrize(
     "algorithm, nodes, frozen_s, dies_after_s",
     [
-        pytest.param("ffsplit", 2, 20, 0, marks=pytest.mark.ci),
+        pytest.param("ffsplit", 2, 20, 0, marks=[pytest.mark.ci, pytest.mark.threads]),
         ("lms", 2, 20, 0),
         ("ffsplit", 2, 25, 6),
         ("lms", 2, 25, 6),

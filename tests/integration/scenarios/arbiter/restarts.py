@@ -61,7 +61,7 @@ def _in_split(lab, how, **config):
     [
         pytest.param("killed", "ffsplit", marks=[pytest.mark.check, pytest.mark.sanitized]),
         ("killed", "lms"),
-        ("stopped", "ffsplit"),
+        pytest.param("stopped", "ffsplit", marks=pytest.mark.threads),
         ("stopped", "lms"),
         ("shut_down", "ffsplit"),
         ("shut_down", "lms"),

@@ -200,6 +200,7 @@ def _server_certificate(arbiter):
 
 
 @pytest.mark.ci
+@pytest.mark.threads
 @pytest.mark.mixes(*ANY_NODES)
 def test_certificates_reloaded__no_client_or_vote_is_lost(lab):
     """SIGHUP after the server certificate was renewed: new connections see the new one, no client is dropped, no vote

@@ -224,6 +224,7 @@ def test_device_election_bad_disk__unwritten_promise_elects_nobody(lab):
     _bring_back(cluster, 1, "free", "free")
 
 
+@pytest.mark.threads
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_election_setting__follows_reloads_and_survives_restarts(lab):
     """The setting changes by reload, and the helper process and a core are restarted under the running device."""

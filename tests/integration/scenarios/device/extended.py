@@ -185,6 +185,7 @@ def _check_override_refused(arbiter, words, *options):
 
 
 @pytest.mark.ci
+@pytest.mark.threads
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_extended_confirm_off__ends_the_wait_for_a_crashed_holder(lab):
     """With `always`, the other node waits for a crashed survivor, also across a reboot of the arbiter, until an
@@ -230,6 +231,7 @@ def _mount_read_only(host, directory):
     host.run(["/usr/bin/mount", "--mkdir", "-t", "tmpfs", "-o", "ro", "tmpfs", directory], ok=True)
 
 
+@pytest.mark.threads
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_extended_unwritable__read_only_disks_are_reported_and_voting_continues(lab):
     """The arbiter's disk is read-only, and so is a node's. Log and status name each problem, and voting is not

@@ -45,6 +45,7 @@ def test_device_reload_unchanged__keeps_the_connection_and_the_vote(lab):
 
 
 @pytest.mark.ci
+@pytest.mark.threads
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_reload_tie_breaker__applies_to_the_next_split(lab):
     """The tie-breaker changes while the nodes are split: devices introduce themselves again, the holder keeps its vote
@@ -83,6 +84,7 @@ def test_device_reload_tie_breaker_one_side__causes_no_split_brain(lab):
 
 
 @pytest.mark.sanitized
+@pytest.mark.threads
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_reload_heuristics__keeps_the_connection_and_the_vote(lab):
     """Heuristics are switched on, changed and switched off again by reloads: the connection stays, no vote is lost, and
@@ -148,6 +150,7 @@ def test_device_reload_invalid__keeps_the_old_settings_and_the_vote(lab):
     check_no_overlap(lab)
 
 
+@pytest.mark.threads
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_reload_timeout__lease_follows_and_the_vote_is_kept(lab):
     """Reloads make quorum.device.timeout shorter and longer: the lease follows as far as the token allows, and the vote
