@@ -1,10 +1,10 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: BSD-3-Clause
-"""Plants one-line bugs in the voting rules, one at a time, and lists those that no fast test catches.
+"""Plants one-line bugs in the logic of the arbiter and the device, and lists those that no fast test catches.
 
-A mutant swaps && and ||, swaps == and !=, or drops an assignment through a pointer. It is compiled outside the tree,
-and linked into the unit tests, traces and fuzz targets of its component, the quickest first. The simulator is left out
-on purpose: what it catches by the luck of a seed, it may miss after the next change.
+A mutant swaps && and ||, == and !=, or MIN and MAX, or it drops a call or an assignment through a pointer. It is
+compiled outside the tree, and tried with the unit tests, traces and fuzz targets of its component, the quickest first.
+The simulator is left out on purpose: what it catches by the luck of a seed, it may miss after the next change.
 
 The run fails unless survivors.txt lists exactly the survivors. Results are kept in mutants.log in the build directory,
 so an interrupted run resumes, and after a change of the tests only the survivors are tried again. Delete that file to
@@ -16,56 +16,76 @@ import collections
 import hashlib
 import os
 import re
+import resource
 import shlex
 import subprocess
 import sys
 import tempfile
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 SRC = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("Q_BUILD", SRC / "build")).resolve()
-NOT_RULES = {
-    "qnetd": "applicants arbiter departure dispatch emit grant_record init owner registry report"
-    " services session verdict",
-    "qdevice": "act agent cause check command_line conversation device_config endpoint heuristics keys link"
-    " node_keys presence problem request rounds status supervisor timing weight",
+COMPONENTS = ("qnetd", "qdevice")
+EXEMPT = {
+    "qdevice/logic/agent/check.c",
+    "qdevice/logic/agent/status/cause.c",
+    "qdevice/logic/agent/status/explain.c",
+    "qdevice/logic/agent/status/status.c",
 }
-"""All other C files below COMPONENT/logic hold voting rules, so a rule that moves to a new file is still tried."""
+"""A file below COMPONENT/logic is exempt only if no change in it can alter a vote, a lease or a record. These files
+only read the agent's state, for assertions and for the status."""
 SLOW = {"test_identity", "test_ffsplit", "test_lms"}
 """These take seconds, so test_NAME runs only for the mutants of NAME.c."""
+INSTRUMENTED = "test_work"
+"""This test counts the work of its own copy of the logic, so it cannot try a mutant."""
 SURVIVORS_PERCENT_MAX = 5
+"""This limit does not count the survivors that survivors.txt lists below HARMLESS_HEADING."""
+HARMLESS_HEADING = "== These cannot change a vote, a lease or a record =="
 
-SWAPS = {"&&": "||", "||": "&&", "==": "!=", "!=": "=="}
+MUTANT_FLAGS = ["-O0", "-g0", "-w", "-fPIC", "-shared", "-ftrivial-auto-var-init=pattern"]
+"""A mutant may read a variable that nothing has set. The last flag makes the outcome the same in every run."""
+
+SWAPS = {"&&": "||", "||": "&&", "==": "!=", "!=": "==", "MIN": "MAX", "MAX": "MIN"}
+SWAPPED = re.compile(r"&&|\|\||[!=]=|\b(?:MIN|MAX)(?=\()")
 NOT_A_RULE = re.compile(
-    r"""/\*.*?\*/ | "(?:\\.|[^"\\])*" | \b(?:assert|q_require_memory)\([^;]*;""",
+    r"""/\*.*?\*/ | "(?:\\.|[^"\\])*" | \b(?:assert|free|q_require_memory)\([^;]*(?=;)""",
     re.DOTALL | re.VERBOSE,
 )
 ASSIGNMENT = re.compile(r"(?<=^ {4}) *(?:\*\w+|\w+->[\w.>\[\]+-]+?)(?: [-+&|]?= [^;]*|\+\+|--);", re.MULTILINE)
-FUNCTION = re.compile(r"^\w[^(\n]*?(\w+)\(", re.MULTILINE)
+CALL = re.compile(
+    r"""(?: [;{}):] | \belse ) \s*\n\ +  # a statement begins here, so nothing uses the result
+        (?P<call> (?:\(void\))? (?P<name>\w+) \( [^;]* \) ) (?=;)""",
+    re.VERBOSE,
+)
+FUNCTION = re.compile(r"^(?=\w)[^(\n]*?(\w+)\(", re.MULTILINE)
 
 Mutant = collections.namedtuple("Mutant", "name line source")
-Test = collections.namedtuple("Test", "path link arguments limit_s")
+Test = collections.namedtuple("Test", "path link arguments cpu_s")
+
+
+def find_changes(source, code):
+    """Yield (start, end, new text, description). `code` is the source with blanks in place of NOT_A_RULE."""
+    for found in SWAPPED.finditer(code):
+        word_before, word_after = source[: found.start()].split()[-1], source[found.end() :].split()[0]
+        yield *found.span(), SWAPS[found[0]], f"{word_before} [{SWAPS[found[0]]}] {word_after}"
+    for found in ASSIGNMENT.finditer(code):
+        yield *found.span(), ";", f"drop {found[0].split()[0]}"
+    for found in CALL.finditer(code):
+        yield *found.span("call"), "", f"drop {found['name']}()"
 
 
 def find_mutants(path):
     """A mutant's name has no line number, so that survivors.txt outlasts changes elsewhere in the file."""
     source = (SRC / path).read_text(encoding="utf-8")
     code = NOT_A_RULE.sub(lambda found: re.sub(r".", " ", found[0]), source)
-    places = [*re.finditer(r"&&|\|\||[!=]=", code), *ASSIGNMENT.finditer(code)]
     seen = collections.Counter()
-    for place in sorted(places, key=re.Match.start):
-        before, after = source[: place.start()], source[place.end() :]
-        if place[0] in SWAPS:
-            change = f"{before.split()[-1]} [{SWAPS[place[0]]}] {after.split()[0]}"
-        else:
-            change = "drop " + place[0].split()[0]
-        name = f"{path} {FUNCTION.findall(code, 0, place.start())[-1]}: {change}"
+    for start, end, text, description in sorted(find_changes(source, code)):
+        name = f"{path} {FUNCTION.findall(code, 0, start)[-1]}: {description}"
         seen[name] += 1
         if seen[name] > 1:
             name += f" ({seen[name]})"
-        yield Mutant(name, before.count("\n") + 1, before + SWAPS.get(place[0], ";") + after)
+        yield Mutant(name, source.count("\n", 0, start) + 1, source[:start] + text + source[end:])
 
 
 def output_of(*argv):
@@ -81,12 +101,17 @@ def build_commands():
     return commands
 
 
-def passes(program, test):
+def passes(program, test, library_path=""):
     """A mutant may loop for ever. The limit is on CPU time, so that a busy machine catches no mutant."""
-    argv = ["prlimit", f"--cpu={test.limit_s}", "--as=1000000000", "--core=0", program, *test.arguments]
-    environment = {**os.environ, "Q_SRC": str(SRC)}
+    argv = ["prlimit", f"--cpu={1 + round(10 * test.cpu_s)}", "--as=1000000000", "--core=0", program, *test.arguments]
+    environment = {**os.environ, "Q_SRC": str(SRC), "LD_LIBRARY_PATH": library_path}
     done = subprocess.run(argv, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
     return done.returncode == 0
+
+
+def children_cpu_s():
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
 
 
 def functions_in(*paths):
@@ -94,32 +119,36 @@ def functions_in(*paths):
 
 
 def find_tests(source, commands):
-    """The tests of the component's pure logic that contain this file, the quickest first. All tests are linked with all
-    libraries, so only their symbols show what they use."""
-    component, functions, seconds = source.parts[0], functions_in(source.with_suffix(".o")), {}
+    """The tests of the component's pure logic that contain this file. All tests are linked with all libraries,
+    so only their symbols show what they use."""
+    component, functions, tests = source.parts[0], functions_in(source.with_suffix(".o")), []
     foreign = functions_in(f"lib{component}.a", "libquorate_logic.a") - functions_in(f"lib{component}_logic.a")
     for suite, path in map(str.split, (BUILD / "tests.list").read_text(encoding="utf-8").splitlines()):
         name, link, linked = Path(path).name, commands[path], functions_in(path)
-        if suite == "sim" or (suite != "trace" and foreign & linked):
+        if suite == "sim" or name == INSTRUMENTED or (suite != "trace" and foreign & linked):
             continue
         if name in SLOW - {f"test_{source.stem}"} or not functions <= linked:
             continue
         corpus = (SRC / f"tests/fuzz/corpus/{name.removeprefix('fuzz_')}.hex",) if suite == "fuzz" else ()
-        test, start = Test(path, link, corpus, 600), time.monotonic()
+        test, before_s = Test(path, link, corpus, 60), children_cpu_s()
         if not passes(BUILD / path, test):
             sys.exit(f"{path} fails without a mutant.")
-        seconds[test] = time.monotonic() - start
-    if not seconds:
+        tests.append(test._replace(cpu_s=children_cpu_s() - before_s))
+    if not tests:
         sys.exit(f"No test contains {source}.")
-    return [test._replace(limit_s=1 + round(10 * seconds[test])) for test in sorted(seconds, key=seconds.get)]
+    return tests
 
 
 class Trials:
-    """Tries the mutants of one file."""
+    """Tries the mutants of one file.
 
-    def __init__(self, path, commands):
-        target = path.removesuffix(".c") + ".o"
-        self.compile = shlex.split(commands[target].split("{}")[0]) + ["-O0", "-g0", "-w"]
+    Linking takes longer than most tests run. So each test is linked only once, into `directory`, with the file as a
+    shared library. A mutant is another library of the same name.
+    """
+
+    def __init__(self, path, commands, directory):
+        compile_only = shlex.split(commands[path.removesuffix(".c") + ".o"].split("{}")[0])
+        self.compile = [word for word in compile_only if word != "-c"] + MUTANT_FLAGS
         self.tests = find_tests(Path(path), commands)
         self.kills = collections.Counter()
         inputs = [*(BUILD / test.path for test in self.tests), *SRC.glob("tests/trace/scenarios/*.trace")]
@@ -127,18 +156,25 @@ class Trials:
         self.log = BUILD / "mutants.log"
         self.log.touch()
         self.results = dict(map(str.split, self.log.read_text(encoding="utf-8").splitlines()))
-        if self._is_caught((SRC / path).read_text(encoding="utf-8")):
+        self.programs = {test: f"{directory}/{Path(test.path).name}" for test in self.tests}
+        original = (SRC / path).read_text(encoding="utf-8")
+        self._build_library(original, directory)
+        # The shared library comes before the static ones, so the linker takes nothing from the original object.
+        library = f"-L{directory} -Wl,--no-as-needed -lmutant -Wl,--as-needed"
+        for test, program in self.programs.items():
+            output_of(*shlex.split(test.link.format(f"-s -o {program} {library}")))
+        if self._is_caught(original):
             sys.exit(f"{path} fails a test without a mutant.")
+
+    def _build_library(self, source, directory):
+        Path(directory, "mutant.c").write_text(source, encoding="utf-8")
+        output_of(*self.compile, "-o", f"{directory}/libmutant.so", f"{directory}/mutant.c")
 
     def _is_caught(self, source):
         with tempfile.TemporaryDirectory() as directory:
-            program = f"{directory}/mutant"
-            Path(f"{program}.c").write_text(source, encoding="utf-8")
-            output_of(*self.compile, "-o", f"{program}.o", f"{program}.c")
-            for test in sorted(self.tests, key=lambda test: -self.kills[test]):
-                # The mutant comes before the libraries, so the linker takes nothing from the original.
-                output_of(*shlex.split(test.link.format(f"-s -o {program} {program}.o")))
-                if not passes(program, test):
+            self._build_library(source, directory)
+            for test in sorted(self.tests, key=lambda test: test.cpu_s / (1 + self.kills[test])):
+                if not passes(self.programs[test], test, directory):
                     self.kills[test] += 1
                     return True
         return False
@@ -154,19 +190,20 @@ class Trials:
         return result != "caught"
 
 
-def accepted_survivors():
+def listed_survivors():
+    """Return the names in survivors.txt, as two sets: those above HARMLESS_HEADING, and those below it."""
     text = (SRC / "tests/mutants/survivors.txt").read_text(encoding="utf-8")
-    return set(re.findall(r"^(\w.*)\n +\S", text, re.MULTILINE))
+    return [set(re.findall(r"^ +(.*?)(?:  # .*)?$", part, re.MULTILINE)) for part in text.split(HARMLESS_HEADING)]
 
 
 def logic_files():
-    return [path.relative_to(SRC) for component in NOT_RULES for path in sorted(SRC.glob(f"{component}/logic/**/*.c"))]
+    return [path.relative_to(SRC) for component in COMPONENTS for path in sorted(SRC.glob(f"{component}/logic/**/*.c"))]
 
 
 def main():
-    rules = [str(path) for path in logic_files() if path.stem not in NOT_RULES[path.parts[0]].split()]
+    rules = [str(path) for path in logic_files() if str(path) not in EXEMPT]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("files", nargs="*", default=rules, help="in qnetd/logic or qdevice/logic (default: the rules)")
+    parser.add_argument("files", nargs="*", default=rules, help="in qnetd/logic or qdevice/logic (default: all)")
     parser.add_argument("--jobs", type=int, default=1)
     options = parser.parse_args()
     for path in options.files:
@@ -174,12 +211,14 @@ def main():
             parser.error(f"{path} is not a C file in qnetd/logic or qdevice/logic")
 
     commands = build_commands()
-    accepted = {name for name in accepted_survivors() if name.split()[0] in options.files}
+    counted, harmless = listed_survivors()
+    accepted = {name for name in counted | harmless if name.split()[0] in options.files}
     survivors, total = set(), 0
     for path in options.files:
-        mutants, trials = list(find_mutants(path)), Trials(path, commands)
+        mutants = list(find_mutants(path))
         total += len(mutants)
-        with ThreadPoolExecutor(options.jobs) as pool:
+        with tempfile.TemporaryDirectory() as directory, ThreadPoolExecutor(options.jobs) as pool:
+            trials = Trials(path, commands, directory)
             for mutant, survives in zip(mutants, pool.map(trials.survives, mutants)):
                 if survives:
                     survivors.add(mutant.name)
@@ -187,7 +226,8 @@ def main():
     for name in sorted(accepted - survivors):
         print("Remove from survivors.txt:", name)
     print(f"{len(survivors)} of {total} mutants survive; {len(survivors - accepted)} of them are not in survivors.txt.")
-    if options.files == rules and 100 * len(survivors) > SURVIVORS_PERCENT_MAX * total:
+    print(f"{len(survivors - harmless)} of the survivors may change a vote, a lease or a record.")
+    if options.files == rules and 100 * len(survivors - harmless) > SURVIVORS_PERCENT_MAX * total:
         sys.exit(f"That is more than {SURVIVORS_PERCENT_MAX} %.")
     sys.exit(survivors != accepted)
 
