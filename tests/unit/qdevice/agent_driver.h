@@ -91,6 +91,16 @@ struct agent_driver {
 void agent_driver_init(struct agent_driver *driver, bool ours);
 void agent_driver_fini(struct agent_driver *driver);
 
+/* Defines a FIXTURE() that calls agent_driver_fini() after each case. `set_up` may be NULL. */
+#define AGENT_DRIVER_FIXTURE(driver, set_up)                                                                 \
+    static int agent_driver_tear_down(void **state)                                                          \
+    {                                                                                                        \
+        (void)state;                                                                                         \
+        agent_driver_fini(&(driver));                                                                        \
+        return 0;                                                                                            \
+    }                                                                                                        \
+    FIXTURE(set_up, agent_driver_tear_down)
+
 /*
  * Each of the following functions gives the agent an event, and returns its actions in driver->output. An
  * event without a `conn` is about the newest lookup, the connection, or the newest attempt, as its type

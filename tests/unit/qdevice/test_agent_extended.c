@@ -35,14 +35,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    agent_driver_fini(&d);
-    return 0;
-}
-
-FIXTURE(set_up, tear_down);
+AGENT_DRIVER_FIXTURE(d, set_up);
 
 /* Asserts that the device casts YES for exactly `ms`, while the arbiter stays silent. */
 static void expect_yes_for(uint64_t ms)
@@ -285,7 +278,7 @@ TEST(corosync_hang_during_one_lease_does_not_interrupt_the_next)
 /* The devices use the process group to tell each other that a lease has ended. */
 TEST(device_in_a_four_node_cluster_joins_cpg_after_storing_the_lease_agreement)
 {
-    tear_down(state);
+    agent_driver_fini(&d);
     agent_driver_init(&d, true);
     agent_driver_list_nodes(&d, 4);
     agent_driver_nodelist(&d, "1,2,3,4", 8);

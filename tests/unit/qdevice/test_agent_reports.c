@@ -15,14 +15,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    agent_driver_fini(&d);
-    return 0;
-}
-
-FIXTURE(set_up, tear_down);
+AGENT_DRIVER_FIXTURE(d, set_up);
 
 /* ---- INIT and the node lists ---- */
 

@@ -25,14 +25,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    agent_driver_fini(&d);
-    return 0;
-}
-
-FIXTURE(set_up, tear_down);
+AGENT_DRIVER_FIXTURE(d, set_up);
 
 /*
  * Asserts that the device connects once more, reports only the end of its lease, and then stays disconnected.

@@ -11,13 +11,6 @@
 
 static struct agent_driver d;
 
-static int tear_down(void **state)
-{
-    (void)state;
-    agent_driver_fini(&d);
-    return 0;
-}
-
 /* Starts each test with node 1 of two alone in ring 12. It is connected, but has no verdict yet. */
 static int set_up(void **state)
 {
@@ -29,7 +22,7 @@ static int set_up(void **state)
     return 0;
 }
 
-FIXTURE(set_up, tear_down);
+AGENT_DRIVER_FIXTURE(d, set_up);
 
 static void decide(enum wire_vote vote, uint64_t ring_seq, const char *reason)
 {

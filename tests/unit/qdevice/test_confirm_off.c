@@ -11,14 +11,7 @@
 
 static struct agent_driver d;
 
-static int tear_down(void **state)
-{
-    (void)state;
-    agent_driver_fini(&d);
-    return 0;
-}
-
-FIXTURE(NULL, tear_down);
+AGENT_DRIVER_FIXTURE(d, NULL);
 
 /* Starts the device in ring 8, without an arbiter. `promised_to` is 0 if there is no promise on the disk. */
 static void start(uint32_t node_count, const char *members, uint32_t promised_to)
