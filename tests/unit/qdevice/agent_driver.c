@@ -94,10 +94,8 @@ static void on_send(struct agent_driver *driver, const struct actions *actions,
         driver->seq = m->seq;
     if (m->type == WIRE_PREINIT)
         assert(m->u.preinit.cluster_name.size == strlen(driver->config.cluster_name));
-    if (m->type == WIRE_INIT) {
+    if (m->type == WIRE_INIT)
         driver->init = m->u.init;
-        driver->claim = (enum wire_claim)m->u.init.state.claim;
-    }
     if (m->type == WIRE_NODE_LIST)
         record_list(driver, &m->u.node_list);
     if (m->type == WIRE_HEURISTICS_CHANGE)

@@ -58,7 +58,6 @@ struct agent_driver {
     struct agent_driver_list lists[WIRE_LIST_QUORUM + 1];
     enum wire_heuristics list_heuristics; /* from the latest membership list */
     struct wire_weight list_weight;       /* from the latest membership list */
-    enum wire_claim claim;                /* from the latest INIT */
     enum wire_heuristics heuristics;      /* from the latest HEURISTICS_CHANGE */
     struct wire_set_option option;        /* the latest SET_OPTION */
     /* The latest list of nodes that the agent has reported to the arbiter as off. */

@@ -517,7 +517,7 @@ TEST(device_claims_to_be_sole_holder_only_while_voting_in_an_exact_half)
             agent_driver_nodelist(&d, cases[i].members, 16);
         agent_driver_pass(&d, cases[i].silence_ms);
         agent_driver_reconnect(&d);
-        assert_int_equal(d.claim, cases[i].claim);
+        assert_int_equal(d.init.state.claim, cases[i].claim);
         agent_driver_fini(&d);
     }
 }

@@ -213,7 +213,8 @@ TEST(nodes_confirmed_off_are_resent_on_reconnect_until_the_arbiter_decides)
     for (int session = 0; session < 2; session++) {
         agent_driver_reconnect(&d);
         assert_true(wire_numbers_equal(&d.off, &NODES(3, 4)));
-        assert_int_equal(d.claim, WIRE_CLAIM_LAST_HOLDER); /* force does not prove that there is no rival */
+        /* Force does not prove that there is no rival. */
+        assert_int_equal(d.init.state.claim, WIRE_CLAIM_LAST_HOLDER);
         d.off = NO_NODES;
     }
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
