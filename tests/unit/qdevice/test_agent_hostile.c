@@ -161,11 +161,13 @@ TEST(handshake_reply_at_the_wrong_step_or_with_the_wrong_number_closes_the_conne
 {
     for (enum agent_link step = AGENT_PREINIT; step <= AGENT_READY; step++) {
         reach(step);
-        d.seq += step == AGENT_PREINIT;
+        if (step == AGENT_PREINIT)
+            d.seq++; /* the step is right, so make the number wrong */
         agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
         expect_new_attempt();
         reach(step);
-        d.seq += step == AGENT_INIT;
+        if (step == AGENT_INIT)
+            d.seq++; /* the step is right, so make the number wrong */
         agent_driver_init_reply(&d, WIRE_ERROR_NONE);
         expect_new_attempt();
     }
