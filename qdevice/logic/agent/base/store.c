@@ -56,13 +56,15 @@ void store_on_lease_ended(struct agent *a, uint64_t number)
 
 /*
  * If the file is damaged, assume the worst that the setting allows: an unknown agreement and, with
- * "without_arbiter: always", a promise.
+ * "without_arbiter: always", a promise. Only a pair holds pre-elections. In a larger cluster, an assumed
+ * promise would keep this node from casting the vote until all nodes had met.
  */
 void store_on_restored(struct agent *a, const struct agent_stored *stored, bool damaged)
 {
     uint32_t setting_s = a->config.without_arbiter_s;
+    bool may_have_promised = setting_s == WIRE_FOREVER_S && a->config.node_count <= 2;
     const struct agent_stored unknown = {.agreement = {UNKNOWN_NUMBER, setting_s, 0},
-                                         .promise = setting_s == WIRE_FOREVER_S ? UNKNOWN_NUMBER : 0};
+                                         .promise = may_have_promised ? UNKNOWN_NUMBER : 0};
 
     a->store.on_disk = a->store.wanted = damaged ? unknown : *stored;
     store_on_lease_ended(a, a->store.on_disk.lease_number);

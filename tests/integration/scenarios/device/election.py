@@ -262,3 +262,16 @@ def test_device_election_beside_upstream_device__ends_when_that_device_votes(lab
     cluster.nodes[2].start_device()
     lab.device_flavour = "ours"
     wait_for("the end of the election", lambda: _role(cluster.nodes[1]) == "free", 20)
+
+
+def test_device_election_beyond_two_nodes__damaged_file_is_no_promise(lab):
+    """Three nodes hold no pre-election, so the last one gets the vote although its state file is damaged."""
+    lab.arbiter()
+    cluster = lab.cluster(nodes=3, algorithm="lms", net={"without_arbiter": "always"})
+    one, two, three = cluster.nodes.values()
+    wait_for("the agreement", _state_file(three).exists, 30)
+    three.stop()
+    _state_file(three).write_text("quorate-device 1\n", encoding="ascii")
+    one.stop()
+    three.start()
+    cluster.wait_quorate([2, 3])
