@@ -21,6 +21,7 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/agent/reports/claim.c \
 	qdevice/logic/agent/reports/heuristics.c \
 	qdevice/logic/agent/reports/presence.c \
+	qdevice/logic/agent/reports/replicas.c \
 	qdevice/logic/agent/reports/request.c \
 	qdevice/logic/agent/reports/weight.c \
 	qdevice/logic/agent/rights/confirm_off.c \

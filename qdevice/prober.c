@@ -27,6 +27,7 @@
 struct result {
     struct wire_weight weight;
     bool is_promoted;
+    enum services_data data;
     uint32_t pause_ms;
     char problem[SERVICES_TEXT_SIZE];
 };
@@ -102,6 +103,7 @@ static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
         result.pause_ms = MAX(result.pause_ms / speedup, SERVICES_PAUSE_MS_MIN);
         result.weight = (struct wire_weight){report.has_weight, report.weight};
         result.is_promoted = runs_promoted(&report, node_id);
+        result.data = services_data(&report);
         memcpy(result.problem, report.problem, sizeof(result.problem));
         (void)!write(fd, &result, sizeof(result));
         /*
@@ -120,7 +122,8 @@ static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
 
 static void deliver(struct prober *prober, const struct result *result)
 {
-    struct agent_event event = {.type = AGENT_EV_WEIGHT, .u.measured = {result->weight, result->is_promoted}};
+    struct agent_event event = {.type = AGENT_EV_WEIGHT,
+                                .u.measured = {result->weight, result->is_promoted, result->data}};
 
     if (result->weight.is_known || result->problem[0] == '\0')
         condition_clear(CONDITION_SERVICES_PROBE);

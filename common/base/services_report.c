@@ -82,3 +82,18 @@ bool service_has_no_place(const struct services_report *report, const struct ser
     return issue->cause == CAUSE_UNPLACED || issue->cause == CAUSE_STARTING ||
            issue->cause == CAUSE_RESTARTING;
 }
+
+/*
+ * Proxmox VE counts even without a replication job, because each node has its own copy of /etc/pve.
+ *
+ * Only a manager that runs, and is in contact with the others, can show that nothing is replicated. Otherwise
+ * the node may have an old or erased copy of the configuration.
+ */
+enum services_data services_data(const struct services_report *report)
+{
+    if (report->has_promotable || services_are_guests(report))
+        return SERVICES_DATA_REPLICATED;
+    if (report->problem[0] != '\0' || report->is_stopped || report->is_outdated)
+        return SERVICES_DATA_UNKNOWN;
+    return SERVICES_DATA_NOT_REPLICATED;
+}

@@ -395,6 +395,12 @@ static inline bool services_are_guests(const struct services_report *report)
     return strcmp(report->manager, "Proxmox VE") == 0;
 }
 
+/* Whether each node has its own copy of some data, which would be old after an absence. */
+enum services_data { SERVICES_DATA_UNKNOWN, SERVICES_DATA_REPLICATED, SERVICES_DATA_NOT_REPLICATED };
+
+/* Returns what this answer of the probe proves about replicated data. */
+enum services_data services_data(const struct services_report *report);
+
 static inline bool service_does_not_work(const struct service *issue)
 {
     return issue->cause >= CAUSE_FAILED && issue->cause <= CAUSE_MAYBE_INTENDED;

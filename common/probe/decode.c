@@ -124,7 +124,7 @@ static bool add_instance(json_t *json, struct decoder *decoder)
     if (instance->summary == SERVICES_NO_INDEX)
         return false;
     if (is_promoted || json_is_true(json_object_get(json, "promotable")))
-        report->summaries[instance->summary].is_promotable = true;
+        report->has_promotable = report->summaries[instance->summary].is_promotable = true;
     return read_instance_state(json, instance) && (instance->node < report->node_count || is_remote);
 }
 

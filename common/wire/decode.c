@@ -210,6 +210,7 @@ static struct wire_device_state device_state(const struct values *values)
                                       .elected = (data[36] & WIRE_STATE_ELECTED) != 0,
                                       .forced = (data[36] & WIRE_STATE_FORCED) != 0,
                                       .stale_waits = (data[36] & WIRE_STATE_STALE_WAITS) != 0,
+                                      .stale_is_default = (data[36] & WIRE_STATE_STALE_IS_DEFAULT) != 0,
                                       .promoted = (data[36] & WIRE_STATE_PROMOTED) != 0,
                                       .ring_change_ms = u32_at(data + 37),
                                       .heuristics_ms = u32_at(data + 41)};

@@ -114,6 +114,9 @@ static uint8_t state_flags(const struct wire_device_state *state)
     if (state->stale_waits) {
         flags |= WIRE_STATE_STALE_WAITS;
     }
+    if (state->stale_is_default) {
+        flags |= WIRE_STATE_STALE_IS_DEFAULT;
+    }
     if (state->promoted) {
         flags |= WIRE_STATE_PROMOTED;
     }

@@ -41,6 +41,7 @@
 #define WIRE_STATE_FORCED 0x10u
 #define WIRE_STATE_STALE_WAITS 0x20u
 #define WIRE_STATE_PROMOTED 0x40u
+#define WIRE_STATE_STALE_IS_DEFAULT 0x80u
 
 /* Which lengths a value may have. */
 enum wire_length {

@@ -103,7 +103,7 @@ enum wire_tlv {
      * DEVICE_STATE is in INIT, and in SET_OPTION whenever the state has changed. It encodes struct
      * wire_device_state as the agreement, u32 setting_s, u32 device_timeout_ms, u32 extended_s, u64
      * extended_number, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected; 4: forced; 5: stale_waits; 6:
-     * promoted), u32 ring_change_ms and u32 heuristics_ms.
+     * promoted; 7: stale_is_default), u32 ring_change_ms and u32 heuristics_ms.
      *
      * EXTENDED (u32 node ID, u32 seconds, u64 number) describes an extended lease.
      *  - In VOTE_INFO with ACK, it grants the lease. Any other VOTE_INFO ends the receiver's extended lease.
@@ -285,8 +285,14 @@ struct wire_device_state {
     bool elected;
     /* An administrator has forced the device's vote, until the next verdict. */
     bool forced;
-    bool stale_waits; /* quorum.device.net.stale_node is "wait" */
-    bool promoted;    /* the services probe last saw a promoted resource on this node */
+    /* The device asks that stale nodes wait, because of stale_node or of replicated data. */
+    bool stale_waits;
+    /*
+     * Nobody has set stale_node, and the device does not ask to end that rule. Without `stale_waits`, this
+     * means that the device does not know whether there is replicated data.
+     */
+    bool stale_is_default;
+    bool promoted; /* the services probe last saw a promoted resource on this node */
 };
 
 struct wire_extended {

@@ -23,6 +23,7 @@
 #include "qdevice/logic/agent/decision/vote.h"
 #include "qdevice/logic/agent/reports/heuristics.h"
 #include "qdevice/logic/agent/reports/presence.h"
+#include "qdevice/logic/agent/reports/replicas.h"
 #include "qdevice/logic/agent/reports/request.h"
 #include "qdevice/logic/agent/reports/weight.h"
 #include "qdevice/logic/agent/rights/confirm_off.h"
@@ -193,6 +194,7 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
     a->core.ring = event->u.nodelist.ring_id;
     rounds_forget_refusals(a);
     weight_on_ring(a);
+    replicas_on_ring(a);
     without_arbiter_on_ring(a, &former);
     node_set_fini(&former);
     vote_on_ring(a);
@@ -342,6 +344,7 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         return;
     case AGENT_EV_WEIGHT:
         weight_on_measured(a, event->u.measured.weight, event->u.measured.is_promoted);
+        replicas_on_measured(a, event->u.measured.data);
         return;
     case AGENT_EV_GROUP:
         election_on_group(a, event->u.group.members, event->u.group.member_count);

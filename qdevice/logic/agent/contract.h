@@ -19,6 +19,7 @@
 #include "common/base/fields.h"
 #include "common/base/node_set.h"
 #include "common/base/obstacle.h"
+#include "common/base/services_report.h"
 #include "common/wire/device_settings.h"
 #include "common/wire/wire.h"
 #include "qdevice/logic/timing.h"
@@ -46,6 +47,7 @@ struct agent_config {
     bool keep_active_partition;
     bool wait_for_all;          /* quorum.wait_for_all; only used for a warning */
     uint32_t without_arbiter_s; /* the longest extended lease; WIRE_FOREVER_S for "always" */
+    bool stale_is_set;          /* corosync.conf has stale_node */
     bool stale_waits;           /* stale_node is "wait" */
     /* With "without_arbiter: always": how long the arbiter must be unreachable before a node is elected. */
     uint32_t election_delay_ms;
@@ -151,6 +153,7 @@ struct agent_event {
         struct {
             struct wire_weight weight;
             bool is_promoted; /* a promoted resource runs on this node */
+            enum services_data data;
         } measured;
         struct {
             struct agent_stored stored;

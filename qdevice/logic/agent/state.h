@@ -206,6 +206,11 @@ struct weight_part {
     struct wire_weight of_ring; /* the weight that every report of the present ring carries */
 };
 
+/* What the probe has found out about replicated data. */
+struct replicas_part {
+    enum services_data data;
+};
+
 /* What the device and the arbiter tell each other for status. */
 struct presence_part {
     char about_host[FIELDS_SIZE];
@@ -356,6 +361,7 @@ struct agent {
 
     struct heuristics_part heuristics;
     struct weight_part weight;
+    struct replicas_part replicas;
     struct presence_part presence;
     struct request_part request;
 

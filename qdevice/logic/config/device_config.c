@@ -174,6 +174,7 @@ static void read_stale_node(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "stale_node");
 
+    r->config->agent.stale_is_set = text != NULL;
     if (!device_parse_stale_node(text, &r->config->agent.stale_waits))
         refuse_value(r, NET "stale_node", text, "wait or vote");
 }

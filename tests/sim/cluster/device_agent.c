@@ -321,6 +321,7 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
         .tie_breaker = settings->tie_breaker,
         .keep_active_partition = (settings->keep_active & node_bit(device->node)) != 0,
         .without_arbiter_s = device->node->without_arbiter_s,
+        .stale_is_set = device->node->world->stale_waits,
         .stale_waits = device->node->world->stale_waits,
         .election_delay_ms = device->node->cluster->election_delay_ms,
         .tls = settings->tls ? DEVICE_TLS_REQUIRED : DEVICE_TLS_OFF,
@@ -347,6 +348,10 @@ static void weigh(struct agent_device *device, uint64_t now_ms)
     bool is_promoted = device->node->world->stale_waits && value >= 7;
     struct agent_event event = {.type = AGENT_EV_WEIGHT, .u.measured = {{value > 0, value / 2}, is_promoted}};
 
+    if (value > 0) {
+        event.u.measured.data =
+            device->node->world->stale_waits ? SERVICES_DATA_REPLICATED : SERVICES_DATA_NOT_REPLICATED;
+    }
     step(device, &event, now_ms);
 }
 

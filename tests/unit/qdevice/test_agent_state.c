@@ -131,9 +131,69 @@ TEST(heuristics_timeout_is_announced_only_while_heuristics_are_running)
 TEST(changed_stale_node_setting_is_sent_to_the_arbiter)
 {
     assert_false(d.state.stale_waits);
-    d.config.stale_waits = true;
+    d.config.stale_is_set = d.config.stale_waits = true;
     agent_driver_config(&d);
     assert_true(d.state.stale_waits);
+}
+
+static void probe_shows(enum services_data data)
+{
+    struct agent_event event = {.type = AGENT_EV_WEIGHT, .u.measured.data = data};
+
+    agent_driver_step(&d, &event);
+}
+
+/* Returns what the device has last told the arbiter about stale nodes. */
+static const char *stale_answer(void)
+{
+    if (d.state.stale_is_default)
+        return d.state.stale_waits ? "wait" : "nothing";
+    return d.state.stale_waits ? "wait is set" : "vote";
+}
+
+TEST(without_the_key_replicated_data_asks_for_wait_in_any_ring)
+{
+    assert_string_equal(stale_answer(), "nothing");
+    probe_shows(SERVICES_DATA_REPLICATED);
+    assert_string_equal(stale_answer(), "wait");
+    agent_driver_nodelist(&d, "1,2", 16);
+    assert_string_equal(stale_answer(), "wait");
+    probe_shows(SERVICES_DATA_UNKNOWN);
+    assert_string_equal(stale_answer(), "nothing");
+}
+
+TEST(without_the_key_only_a_probe_in_the_whole_ring_asks_for_vote)
+{
+    probe_shows(SERVICES_DATA_NOT_REPLICATED);
+    assert_string_equal(stale_answer(), "nothing");
+    agent_driver_nodelist(&d, "1,2", 16);
+    assert_string_equal(stale_answer(), "nothing");
+    probe_shows(SERVICES_DATA_NOT_REPLICATED);
+    assert_string_equal(stale_answer(), "vote");
+    probe_shows(SERVICES_DATA_UNKNOWN);
+    assert_string_equal(stale_answer(), "nothing");
+}
+
+TEST(damaged_state_file_stands_for_no_promise_beyond_two_nodes)
+{
+    d.config.without_arbiter_s = WIRE_FOREVER_S;
+    agent_driver_list_nodes(&d, 3);
+    agent_driver_config(&d);
+    agent_driver_step(&d, &(struct agent_event){.type = AGENT_EV_RESTORED, .u.restored.damaged = true});
+    assert_false(d.state.promised);
+}
+
+TEST(stale_node_setting_wins_over_the_data)
+{
+    probe_shows(SERVICES_DATA_REPLICATED);
+    d.config.stale_is_set = true;
+    agent_driver_config(&d);
+    assert_string_equal(stale_answer(), "vote");
+    d.config.stale_waits = true;
+    agent_driver_nodelist(&d, "1,2", 16);
+    probe_shows(SERVICES_DATA_NOT_REPLICATED);
+    agent_driver_config(&d);
+    assert_string_equal(stale_answer(), "wait is set");
 }
 
 TEST(shutdown_waits_until_the_last_change_is_being_written)

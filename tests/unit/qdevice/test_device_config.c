@@ -569,11 +569,12 @@ TEST(announced_heuristics_time_stays_below_sync_timeout)
 TEST(stale_node_option_accepts_only_wait_or_vote)
 {
     accept();
-    assert_false(config.agent.stale_waits);
+    assert_false(config.agent.stale_is_set);
     device_config_fini(&config);
     for (int waits = 0; waits <= 1; waits++) {
         text(NET "stale_node", waits ? "wait" : "vote");
         accept();
+        assert_true(config.agent.stale_is_set);
         assert_int_equal(config.agent.stale_waits, waits);
         device_config_fini(&config);
         remove_key(NET "stale_node");

@@ -13,6 +13,7 @@
 #include "qdevice/logic/agent/base/act.h"
 #include "qdevice/logic/agent/base/store.h"
 #include "qdevice/logic/agent/reports/claim.h"
+#include "qdevice/logic/agent/reports/replicas.h"
 #include "qdevice/logic/agent/rights/confirm_off.h"
 
 static const struct wire_bytes all_we_know = {NULL, 1};
@@ -42,7 +43,8 @@ static struct wire_device_state present_state(const struct agent *a)
                                       .promised = store_has_promise(a),
                                       .elected = a->election.is_elected,
                                       .forced = a->confirm_off.is_forced,
-                                      .stale_waits = a->config.stale_waits,
+                                      .stale_waits = replicas_ask_for_wait(a),
+                                      .stale_is_default = replicas_keep_default(a),
                                       .promoted = a->weight.is_promoted};
 }
 
@@ -244,7 +246,8 @@ void request_state(struct agent *a)
         state.device_timeout_ms == told->device_timeout_ms && state.ring_change_ms == told->ring_change_ms &&
         state.heuristics_ms == told->heuristics_ms && state.promised == told->promised &&
         state.elected == told->elected && state.forced == told->forced &&
-        state.stale_waits == told->stale_waits && state.promoted == told->promoted)
+        state.stale_waits == told->stale_waits && state.stale_is_default == told->stale_is_default &&
+        state.promoted == told->promoted)
         return;
     m = begin(a, WIRE_SET_OPTION, WIRE_HAS_DEVICE_STATE);
     m->u.set_option.state = a->request.told_state = state;
