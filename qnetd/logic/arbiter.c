@@ -16,6 +16,7 @@
 #include "qnetd/logic/protocol/init.h"
 #include "qnetd/logic/rules/durable.h"
 #include "qnetd/logic/rules/grace.h"
+#include "qnetd/logic/rules/incumbent.h"
 #include "qnetd/logic/rules/record.h"
 #include "qnetd/logic/state.h"
 
@@ -124,6 +125,7 @@ static void restore_cluster(struct arbiter *a, struct cluster *cluster, const st
     if (has_grants)
         restore_grants(a, cluster, record);
     durable_restore(a, cluster, record);
+    incumbent_on_restore(cluster);
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (grant_end_ms(&m->grant) < first_end)
             first_end = grant_end_ms(&m->grant);
@@ -503,8 +505,7 @@ void arbiter_check(const struct arbiter *arbiter)
             expiring_grants += m->grant.state == GRANT_EXPIRING;
         }
         assert(connected == c->connected_count && expiring_grants == c->expiring_count);
-        assert(!cluster_is_idle(c) || c->agreement.id != 0 || c->durable.generation > 0 ||
-               c->agreement.next_id != 0 || c->seen[0].id != 0);
+        assert(!cluster_is_idle(c) || registry_keeps(arbiter, c));
     }
     assert(clusters == arbiter->cluster_total);
 }

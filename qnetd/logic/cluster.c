@@ -108,6 +108,18 @@ bool member_awaits_ack(const struct cluster *cluster, const struct member *membe
     return member_is_winner(cluster, member) && !member_has_verdict(member, WIRE_VOTE_ACK);
 }
 
+bool member_lacks_quorum(const struct member *member)
+{
+    return member->reported.has_quorum && !member->reported.quorate;
+}
+
+bool member_would_regain_vote(const struct member *member)
+{
+    bool has_vote = member->vote.verdict == WIRE_VOTE_ACK || member->claim == WIRE_CLAIM_SOLE_HOLDER;
+
+    return !has_vote || member_lacks_quorum(member);
+}
+
 bool member_owes_confirmation(const struct member *member)
 {
     return member->conn != 0 && member->vote.unconfirmed && member->vote.verdict == WIRE_VOTE_NACK;

@@ -4,7 +4,7 @@
  * member is a connected client, or the expiring grant of a client that vanished while it held the vote.
  *
  * The arbiter creates a cluster at its first INIT or from a grant record. It frees the cluster when the last
- * client has left and the last grant has expired, unless there is an agreement to remember (cluster_is_idle).
+ * client has left and the last grant has expired, unless there is something to remember (registry_keeps).
  * The shell may read these structs for status, but must not change them or keep a pointer across a step.
  */
 #ifndef QUORATE_QNETD_LOGIC_CLUSTER_H
@@ -82,6 +82,8 @@ struct member_vote {
     bool relapsed;
     /* A node with an ACK that still reports no quorum at this time does not use the vote (incumbent.c). */
     uint64_t quorum_due_ms;
+    /* The node has only just regained the vote, and makes no other node stale before this time (stale.c). */
+    uint64_t steady_from_ms;
     /* The node is owed a new verdict, because it has reported a membership or has relapsed. */
     bool is_due;
     /* The vote in the latest message of any type, for status. Initially WIRE_VOTE_UNDEFINED. */
@@ -181,8 +183,6 @@ struct member {
     uint64_t heuristics_since_ms;
     /* The device's hold on the vote. It comes from INIT, and each verdict updates it. */
     enum wire_claim claim;
-    /* INIT had a claim. Unlike `claim`, this outlasts a NACK, so the order of arrival does not matter. */
-    bool has_claimed;
     /* Until this time, the member counts as having just arrived (arrival.c). */
     uint64_t new_until_ms;
 
@@ -203,6 +203,7 @@ enum cluster_phase {
 struct cluster_grant {
     struct node_set nodes;  /* the members of the partition */
     struct node_set config; /* the configured nodes at the time of the grant; empty if unknown */
+    uint64_t ring_seq;      /* the number of the ring that got the latest ACK; 0 if unknown */
     uint64_t since_ms;      /* when these nodes got the vote, or when this arbiter learned of that */
     /*
      * No node outside `nodes` holds a grant. This is false if the winners did not have to wait for all other
@@ -211,13 +212,28 @@ struct cluster_grant {
     bool is_exclusive;
 };
 
+/* Under lms, the ring that has lost the vote to a smaller one (incumbent.c). */
+struct cluster_former {
+    struct node_set nodes; /* empty if there is no such ring */
+    uint64_t ring_seq;     /* 0 if unknown */
+};
+
+/* The current nodes that the vote had left out even before it went to its present holders (stale.c). */
+struct cluster_absences {
+    struct absence {
+        uint32_t node_id;
+        uint64_t since_ms; /* when the other nodes first got the vote without this one */
+    } * entries;
+    uint32_t count;
+};
+
 /*
  * The nodes that had the latest data before the newest grant. If the winners shut down cleanly right after
  * they got the vote, these nodes count as current again (stale.c).
  */
 struct cluster_handback {
-    /* The winners must have shut down before this time. 0 if no handback is possible. */
-    uint64_t until_ms;
+    /* The winners were current, have reported no promoted resource, and there has been no doubt since. */
+    bool is_possible;
     /* The values of freshness.current and freshness.since_s when the winners got the vote. */
     struct node_set current;
     uint32_t since_s;
@@ -326,6 +342,8 @@ struct cluster {
     char warning[VERDICT_REASON_SIZE];
 
     struct cluster_grant granted;
+    struct cluster_former former;
+    struct cluster_absences absences;
     struct cluster_handback handback;
     struct cluster_record record;
     /* The nodes for which the startup grace period has ended early, since their votes are known (grace.c). */
@@ -427,6 +445,12 @@ bool member_has_verdict(const struct member *member, enum wire_vote vote);
 
 /* Returns whether this member is among the winners and has not been told ACK yet. */
 bool member_awaits_ack(const struct cluster *cluster, const struct member *member);
+
+/* Returns whether the member is connected, and has reported that it has no quorum. */
+bool member_lacks_quorum(const struct member *member);
+
+/* Returns whether an ACK would give the member a vote, or quorum, that it does not have now. */
+bool member_would_regain_vote(const struct member *member);
 
 /* Returns whether the member is connected, and has not yet confirmed the NACK that it was sent last. */
 bool member_owes_confirmation(const struct member *member);

@@ -66,7 +66,7 @@ struct agreement {
      * If some nodes were confirmed off when `id` was made, this is the older ID that they have. Otherwise 0.
      */
     uint64_t replaced_id;
-    bool stale_waits; /* all nodes have said "stale_node: wait", and none has said otherwise since */
+    bool stale_waits; /* all nodes have said "wait", and none has said "vote" since */
     struct freshness freshness;
 };
 

@@ -102,7 +102,7 @@ const char *status_without_arbiter(const struct status_source *source, const str
 bool status_lacks_stale_rule(const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (member_is_reporting(cluster, m) && m->state.stale_waits)
+        if (member_is_reporting(cluster, m) && m->state.stale_waits && !m->state.stale_is_default)
             return !cluster_refuses_stale(cluster);
     return false;
 }

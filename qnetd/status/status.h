@@ -85,7 +85,7 @@ void status_review_clusters(const struct status_source *source);
  */
 const char *status_refusals(const struct status_source *source, char text[STATUS_WARNING_SIZE]);
 
-/* Returns whether a connected node says "stale_node: wait", but that is not in force. */
+/* Returns whether "stale_node: wait" is set on a connected node, but that is not in force. */
 bool status_lacks_stale_rule(const struct cluster *cluster);
 
 /* Says in a sentence or two what happens to this cluster's vote if the arbiter fails, or why it waits. */

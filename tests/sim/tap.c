@@ -90,7 +90,7 @@ static void test_stale(uint64_t last)
     struct campaign campaign = {
         .first = 1, .last = last, .jobs = 1, .cores = CORES_MODELLED, .halves = true, .stale_waits = true};
 
-    result(campaign_run(&campaign), "even clusters with stale_node: wait", campaign.failure);
+    result(campaign_run(&campaign), "clusters of two to six nodes with stale_node: wait", campaign.failure);
     result(campaign.runs_with[COUNT_STALE] > 0, "in some of them a stale node is refused", "none was");
 }
 
@@ -366,6 +366,7 @@ static void test_halves_mutations(void)
     test_stale_mutation("lease_before_record", 1);
     test_stale_mutation("old_ring_counts", 993);
     test_stale_mutation("no_handback", 1);
+    test_stale_mutation("wait_needs_lease", 1);
     test_stale_mutation("late_handback", 1);
     test_stale_mutation("primary_hands_back", 1);
 }
@@ -374,6 +375,7 @@ static void test_mutations(bool is_short)
 {
     test_scripted_mutation("lease_start", scripted_late_answer, "SAFETY");
     test_scripted_mutation("never_pruned", scripted_restart_after_crash, "RESUME");
+    test_scripted_mutation("vote_inherited", scripted_majority_out_of_reach, "WINNER");
     test_scripted_mutation("one_hands_back", scripted_partial_shutdown, "STALE");
     test_mutation("losers_first", 200, false);
     test_mutation("lease_wait", 200, false);

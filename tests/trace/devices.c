@@ -74,6 +74,13 @@ static bool leave_out(const char *name, uint64_t *present)
     return false;
 }
 
+/* Besides the two settings, a device without the setting can say "replicas" or "unknown". */
+static void set_stale_node(struct wire_device_state *state, const char *value)
+{
+    state->stale_waits = strcmp(value, "wait") == 0 || strcmp(value, "replicas") == 0;
+    state->stale_is_default = strcmp(value, "unknown") == 0 || strcmp(value, "replicas") == 0;
+}
+
 static bool read_state_word(const char *word, struct wire_device_state *state)
 {
     if (strcmp(word, "claim=last") == 0)
@@ -89,7 +96,7 @@ static bool read_state_word(const char *word, struct wire_device_state *state)
     else if (strcmp(word, "promoted") == 0 || strcmp(word, "demoted") == 0)
         state->promoted = strcmp(word, "promoted") == 0;
     else if (value_of(word, "stale_node") != NULL)
-        state->stale_waits = strcmp(word, "stale_node=wait") == 0;
+        set_stale_node(state, value_of(word, "stale_node"));
     else if (strcmp(word, "reinstalled") == 0)
         state->stored = (struct wire_agreement){0};
     else

@@ -19,7 +19,8 @@ static bool may_win(const struct view *view, const struct view_partition *partit
 
 /*
  * Returns whether the partition has a majority of the configured nodes. lms accepts other nodes in a
- * membership, but they do not count (docs/spec/defects.md, U14).
+ * membership, but they do not count (docs/spec/defects.md, U14). A majority that would be refused as stale is
+ * skipped, or it would keep the vote from the current nodes too.
  */
 static bool majority(const struct view *view, const struct view_partition *partition)
 {
@@ -27,7 +28,7 @@ static bool majority(const struct view *view, const struct view_partition *parti
 
     for (uint32_t i = 0; i < partition->members.count; i++)
         configured += node_set_has(view->config, partition->members.ids[i]);
-    return 2 * configured > view->config->count;
+    return 2 * configured > view->config->count && !view_refuses(view, partition);
 }
 
 /* Appends the rival to a reason that does not apply to the other losers. */

@@ -31,14 +31,18 @@ bool view_is_disputed(const struct view *view)
     return false;
 }
 
+bool algorithm_needs_vote(enum wire_algorithm algorithm, uint32_t ring_size, uint32_t node_count)
+{
+    uint32_t device_votes = algorithm_table[algorithm].single_vote ? 1 : node_count - 1;
+
+    return 2 * ring_size <= node_count + device_votes;
+}
+
 /* A stale partition that is quorate without the vote is not refused, because it would run anyway. */
 bool view_refuses(const struct view *view, const struct view_partition *partition)
 {
-    uint32_t node_count = view->config->count;
-    uint32_t device_votes = algorithm_table[view->algorithm].single_vote ? 1 : node_count - 1;
-
     return view->refuses_stale && partition->stale &&
-           2 * partition->members.count <= node_count + device_votes;
+           algorithm_needs_vote(view->algorithm, partition->members.count, view->config->count);
 }
 
 bool view_is_promised(const struct view *view)

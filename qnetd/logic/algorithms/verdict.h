@@ -37,10 +37,10 @@ struct view_partition {
     uint32_t highest_reporting;
     /* The partition shares a node with the partition that was last granted the vote. */
     bool incumbent;
-    /* A device of the partition said that it had held the vote, when it connected. */
-    bool has_claimed;
-    /* The partition is the incumbent, or claims to be while the arbiter knows of none (incumbent.c). */
+    /* The partition is the incumbent. If the arbiter knows of none, it has a current node (incumbent.c). */
     bool has_vote;
+    /* The partition's ring has lost the vote to a smaller one, and may take it back (incumbent.c). */
+    bool had_vote;
     /* A node of the partition reaches the arbiter, and would be quorate with the vote (incumbent.c). */
     bool works;
     /* Another partition, whose ring is not older, lists some of the same nodes. */
@@ -95,6 +95,9 @@ struct verdict {
 
 /* Returns whether reported partitions overlap. A disputed partition needs a majority to win. */
 bool view_is_disputed(const struct view *view);
+
+/* Returns whether a ring of this size lacks quorum without the device's votes. */
+bool algorithm_needs_vote(enum wire_algorithm algorithm, uint32_t ring_size, uint32_t node_count);
 
 /* Returns whether the partition gets no vote because it is stale, even if the algorithm chooses it. */
 bool view_refuses(const struct view *view, const struct view_partition *partition);

@@ -84,6 +84,8 @@ static void cluster_free(struct cluster *cluster)
     node_set_fini(&cluster->accounted);
     node_set_fini(&cluster->record.config);
     node_set_fini(&cluster->granted.nodes);
+    node_set_fini(&cluster->former.nodes);
+    free(cluster->absences.entries);
     node_set_fini(&cluster->handback.current);
     node_set_fini(&cluster->handback.left);
     node_set_fini(&cluster->record.active);
@@ -155,14 +157,26 @@ static void unlink_cluster(struct arbiter *a, struct cluster *cluster)
 }
 
 /*
- * Returns whether an idle cluster must stay in memory. A single arbiter reads durable records only at
- * startup, because the disk may hang later, so it keeps each cluster that has one. With etcd, the record is
- * read again with the next ACQUIRE.
+ * Returns whether it matters who had the vote last, even after all nodes have been out of reach
+ * (incumbent.c). Upstream's devices leave no record of that. Without certificates, anybody could fill the
+ * memory with such clusters.
  */
-static bool is_remembered(const struct arbiter *a, const struct cluster *cluster)
+static bool remembers_holder(const struct cluster *cluster)
 {
-    return !a->settings.shared && (cluster->agreement.id != 0 || cluster->agreement.next_id != 0 ||
-                                   cluster->durable.generation > 0 || cluster->seen[0].id != 0);
+    return algorithm_table[cluster->algorithm].keeps_incumbent && cluster->config.count > 2 &&
+           cluster->origin_count == NULL;
+}
+
+/*
+ * A single arbiter reads durable records only at startup, because the disk may hang later, so it keeps each
+ * cluster that has one. With etcd, the record is read again with the next ACQUIRE.
+ */
+bool registry_keeps(const struct arbiter *a, const struct cluster *cluster)
+{
+    bool has_record = cluster->agreement.id != 0 || cluster->agreement.next_id != 0 ||
+                      cluster->durable.generation > 0 || cluster->seen[0].id != 0;
+
+    return !a->settings.shared && (has_record || remembers_holder(cluster));
 }
 
 void registry_collect(struct arbiter *a, struct cluster *cluster)
@@ -172,7 +186,7 @@ void registry_collect(struct arbiter *a, struct cluster *cluster)
     /* Remove the record even if its write may still be under way, which a generation above 0 indicates. */
     if (cluster->record.is_written || cluster->record.generation > 0)
         emit_forget(a, cluster);
-    if (is_remembered(a, cluster)) {
+    if (registry_keeps(a, cluster)) {
         cluster->identity = (struct cluster_identity){0}; /* another cluster may now use the name */
         cluster->record.is_written = false;
         cluster->record.in_flight = false;

@@ -17,7 +17,10 @@ struct cluster *registry_find_id(const struct arbiter *a, uint64_t id);
 /* Adds a cluster without members. The name is copied, and must not be in the registry yet. */
 struct cluster *registry_add(struct arbiter *a, struct wire_bytes name);
 
-/* If the cluster is idle, removes its grant record, and frees it unless it has an agreement to remember. */
+/* Returns whether the cluster stays in memory while it is idle. */
+bool registry_keeps(const struct arbiter *a, const struct cluster *cluster);
+
+/* If the cluster is idle, removes its grant record, and frees it unless registry_keeps() it. */
 void registry_collect(struct arbiter *a, struct cluster *cluster);
 
 /* Frees all clusters, and leaves their records as they are. */

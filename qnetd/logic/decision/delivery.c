@@ -205,6 +205,7 @@ static void remember_grant(struct cluster *cluster, uint64_t now_ms)
 {
     node_set_copy(&cluster->granted.nodes, &cluster->winner);
     node_set_copy(&cluster->granted.config, &cluster->config);
+    cluster->granted.ring_seq = cluster->winner_ring.seq;
     cluster->granted.is_exclusive = cluster->verdict.rank == VERDICT_EXCLUSIVE;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (m->grant.state == GRANT_EXPIRING && m->grant.cast_until_ms <= now_ms)
@@ -217,16 +218,18 @@ static void send_acks(struct arbiter *a, struct cluster *cluster)
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
 
     emit_grant(a, cluster);
-    remember_grant(cluster, a->now_ms);
     if (changed) {
+        incumbent_on_grant(cluster);
+        stale_on_grant(cluster);
         cluster->granted.since_ms = a->now_ms;
-        stale_on_grant(a, cluster);
     }
+    remember_grant(cluster, a->now_ms);
     extended_plan(a, cluster);
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!member_awaits_ack(cluster, m))
             continue;
         extended_on_grant(a, cluster, m);
+        stale_on_ack(m, a->now_ms);
         incumbent_expect_quorum(m, a->now_ms);
         send_verdict(a, cluster, m, WIRE_VOTE_ACK);
         changed = true;

@@ -190,7 +190,7 @@ struct summary {
     bool all_have_agreement;
     bool all_have_proposal;
     bool all_are_exact;  /* each node's `seconds` and `common_s` equal the agreed length */
-    bool all_say_wait;   /* all nodes have "stale_node: wait" */
+    bool all_say_wait;   /* all nodes ask that stale nodes wait */
     uint64_t foreign_id; /* some member's agreement ID that is not in the record, or 0 */
 };
 
@@ -398,7 +398,7 @@ void agreement_negotiate(struct arbiter *a, struct cluster *cluster)
         make_exact(a, cluster, &summary);
     }
     /* "stale_node: wait" comes into force here, and stale_review() ends it. */
-    if (summary.all_say_wait && cluster->agreement.seconds > 0)
+    if (summary.all_say_wait && summary.all_have_certificates && cluster->agreement.id != 0)
         cluster->agreement.stale_waits = true;
 }
 

@@ -49,7 +49,6 @@ void arrival_on_join(struct member *member, uint64_t now_ms)
     member->claim = member->state.claim == WIRE_CLAIM_NONE ? WIRE_CLAIM_NONE : WIRE_CLAIM_LAST_HOLDER;
     if (member->state.claim == WIRE_CLAIM_SOLE_HOLDER || member->state.extended_s > 0)
         member->claim = WIRE_CLAIM_SOLE_HOLDER;
-    member->has_claimed = member->claim != WIRE_CLAIM_NONE;
     member->new_until_ms = now_ms + new_for_ms(member);
 }
 
@@ -114,6 +113,18 @@ void arrival_add_member(struct view_partition *partition, const struct cluster *
 }
 
 /*
+ * Returns whether the winner is a majority that no returning node could beat. Under lms, a smaller partition
+ * that has the vote would.
+ */
+static bool is_unbeatable(const struct cluster *cluster, const struct view_partition *winner)
+{
+    if (algorithm_table[cluster->algorithm].keeps_incumbent && !winner->has_vote &&
+        winner->members.count < cluster->config.count)
+        return false;
+    return 2 * winner->members.count > cluster->config.count;
+}
+
+/*
  * A partition never waits here if one of its nodes runs upstream's device. That device cannot say that it
  * held the vote. If it had to wait, a lone survivor would be without quorum for longer than with upstream's
  * arbiter.
@@ -123,7 +134,7 @@ uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_
 {
     uint64_t until_ms = ARBITER_NEVER;
 
-    if (!winner->defers || 2 * winner->members.count > cluster->config.count)
+    if (!winner->defers || is_unbeatable(cluster, winner))
         return 0;
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!member_is_winner(cluster, m))

@@ -382,10 +382,7 @@ static bool has_connected_rival(const struct cluster *cluster)
  */
 void extended_on_grant(const struct arbiter *a, struct cluster *cluster, const struct member *member)
 {
-    bool had_vote = member->vote.verdict == WIRE_VOTE_ACK || member->claim == WIRE_CLAIM_SOLE_HOLDER;
-    bool has_lost_quorum = member->reported.has_quorum && !member->reported.quorate;
-
-    if (is_in_half(cluster, member) && (!had_vote || has_lost_quorum))
+    if (is_in_half(cluster, member) && member_would_regain_vote(member))
         cluster->steady_from_ms = a->now_ms + EXTENDED_DELAY_MS;
 }
 

@@ -7,6 +7,12 @@
  * A partition that cannot use the vote must not keep it from the others, for example if wait_for_all blocks
  * its quorum. The arbiter learns that from the nodes' quorum lists. A partition that no longer works is not
  * refused for that reason. It only loses its advantage, and is ranked like the others.
+ *
+ * The rule could also protect the wrong side. n3 has a dead network port, and is refused. n1 and n2 then
+ * restart their devices, or lose the arbiter for a moment. n3 gets the vote, and would keep it for good. So a
+ * ring that has lost the vote to a smaller one still ranks as a holder, and the score decides between them.
+ * That needs no timer: nodes that were only out of reach return in the same ring, and rebooted nodes do not.
+ * Under "stale_node: wait" there is no such ring, because the side that has run last has the newer data.
  */
 #include "qnetd/logic/rules/incumbent.h"
 
@@ -38,60 +44,81 @@ void incumbent_expect_quorum(struct member *member, uint64_t now_ms)
 static uint64_t works_until_ms(const struct member *member)
 {
     uint64_t until_ms = member->heard_ms + (uint64_t)member->heartbeat_ms * 9 / 4;
-    bool lacks_quorum = member->reported.has_quorum && !member->reported.quorate;
 
     if (member_has_verdict(member, WIRE_VOTE_NACK))
         return 0;
-    if (member_has_verdict(member, WIRE_VOTE_ACK) && lacks_quorum)
+    if (member_has_verdict(member, WIRE_VOTE_ACK) && member_lacks_quorum(member))
         return MIN(until_ms, member->vote.quorum_due_ms);
     return until_ms;
 }
 
-bool incumbent_member_works(const struct member *member, uint64_t now_ms)
+static bool works(const struct member *member, uint64_t now_ms)
 {
     return now_ms < works_until_ms(member);
 }
 
-/* Returns the only partition that claims to have held the vote, or NULL if none or several do. */
-static const struct view_partition *find_claimant(const struct view_partition *partitions, size_t count)
-{
-    const struct view_partition *claimant = NULL;
-
-    for (size_t i = 0; i < count; i++) {
-        if (!partitions[i].has_claimed)
-            continue;
-        if (claimant != NULL)
-            return NULL;
-        claimant = &partitions[i];
-    }
-    return claimant;
-}
+/* ---- the ring that has lost the vote to a smaller one ---- */
 
 /*
- * After a reboot, the arbiter does not know who got the vote last, and goes by the devices' claims. But a
- * node that has not reached the arbiter since it lost the vote still claims it. So only a single claim is
- * believed, and not if the record of stale nodes shows that others have had the vote since.
- *
+ * After a restart, the arbiter may know only the nodes of that ring. A device claims the vote only if its
+ * present ring had it, so the claim can stand in for the ring's number.
+ */
+static bool is_in_former_ring(const struct cluster *cluster, const struct member *member)
+{
+    const struct cluster_former *former = &cluster->former;
+
+    if (cluster_refuses_stale(cluster) || !node_set_equal(&member->reported.membership, &former->nodes))
+        return false;
+    if (former->ring_seq == 0)
+        return member->claim != WIRE_CLAIM_NONE;
+    return member->reported.ring.seq == former->ring_seq;
+}
+
+void incumbent_on_restore(struct cluster *cluster)
+{
+    const struct freshness *freshness = &cluster->agreement.freshness;
+
+    if (freshness->displaced.count > freshness->current.count)
+        node_set_copy(&cluster->former.nodes, &freshness->displaced);
+}
+
+void incumbent_on_grant(struct cluster *cluster)
+{
+    const struct freshness *freshness = &cluster->agreement.freshness;
+    /* After a reboot, only the record of current nodes says who had the vote. */
+    const struct node_set *holders =
+        cluster->granted.nodes.count > 0 ? &cluster->granted.nodes : &freshness->current;
+    bool stays = node_set_overlap(holders, &cluster->winner);
+    struct cluster_former *former = &cluster->former;
+
+    if (node_set_equal(holders, &cluster->winner))
+        return;
+    if (stays || node_set_overlap(&former->nodes, &cluster->winner))
+        node_set_fini(&former->nodes);
+    if (stays || holders->count <= cluster->winner.count)
+        return;
+    node_set_copy(&former->nodes, holders);
+    former->ring_seq = cluster->granted.ring_seq;
+    if (former->ring_seq == 0 && node_set_equal(holders, &freshness->current))
+        former->ring_seq = freshness->ring_seq;
+}
+
+/* ---- the view ---- */
+
+/*
+ * After a reboot, the arbiter does not know who got the vote last, and goes by the record of current nodes.
  * Two nodes need none of this. Neither side is larger, and the later criteria already prefer the node that
  * ran last.
  */
-void incumbent_mark(const struct cluster *cluster, uint32_t node_count, struct view_partition *partitions,
-                    size_t partition_count)
+void incumbent_add_member(struct view_partition *partition, const struct cluster *cluster,
+                          const struct member *member, uint32_t node_count, uint64_t now_ms)
 {
-    const struct view_partition *claimant = NULL;
-
-    if (cluster->granted.nodes.count == 0 && node_count > 2)
-        claimant = find_claimant(partitions, partition_count);
-    for (size_t i = 0; i < partition_count; i++) {
-        struct view_partition *partition = &partitions[i];
-
-        if (claimant == NULL)
-            partition->has_vote = partition->incumbent;
-        else if (claimant->stale)
-            partition->has_vote = !partition->stale;
-        else
-            partition->has_vote = partition == claimant;
-    }
+    if (cluster->granted.nodes.count > 0)
+        partition->has_vote = partition->incumbent;
+    else
+        partition->has_vote = node_count > 2 && !partition->stale;
+    partition->had_vote = partition->had_vote || is_in_former_ring(cluster, member);
+    partition->works = partition->works || works(member, now_ms);
 }
 
 uint64_t incumbent_deadline_ms(const struct cluster *cluster, uint64_t now_ms)
@@ -101,7 +128,7 @@ uint64_t incumbent_deadline_ms(const struct cluster *cluster, uint64_t now_ms)
     if (!algorithm_table[cluster->algorithm].keeps_incumbent || !cluster->is_split)
         return ARBITER_NEVER;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (member_is_winner(cluster, m) && incumbent_member_works(m, now_ms))
+        if (member_is_winner(cluster, m) && works(m, now_ms))
             at_ms = MIN(at_ms, works_until_ms(m));
     return at_ms;
 }

@@ -11,12 +11,18 @@
 /* Starts the time within which the member must report quorum. Call it at an ACK, and at a loss of quorum. */
 void incumbent_expect_quorum(struct member *member, uint64_t now_ms);
 
-/* Returns whether a reporting member shows that its partition uses the vote, or is about to. */
-bool incumbent_member_works(const struct member *member, uint64_t now_ms);
+/* Rebuilds from the restored record which ring has lost the vote to a smaller one. */
+void incumbent_on_restore(struct cluster *cluster);
 
-/* Sets `has_vote` in the partitions that have the vote. `node_count` is the number of configured nodes. */
-void incumbent_mark(const struct cluster *cluster, uint32_t node_count, struct view_partition *partitions,
-                    size_t partition_count);
+/* Notes whether the winner takes the vote from a larger ring. Call it before cluster->granted changes. */
+void incumbent_on_grant(struct cluster *cluster);
+
+/*
+ * Updates the partition's `has_vote`, `had_vote` and `works`. Call it for each reporting member, after
+ * updating `stale`. `node_count` is the number of configured nodes.
+ */
+void incumbent_add_member(struct view_partition *partition, const struct cluster *cluster,
+                          const struct member *member, uint32_t node_count, uint64_t now_ms);
 
 /* Returns when a winner stops working, if that can change the verdict; otherwise ARBITER_NEVER. */
 uint64_t incumbent_deadline_ms(const struct cluster *cluster, uint64_t now_ms);

@@ -5,7 +5,7 @@
  * If n2 runs alone and n1 later gets quorum without n2, the writes that n2 has acknowledged are lost. There
  * is no split brain, so fencing does not help. The arbiter therefore records the *current* nodes, and all
  * others are *stale*. Under "stale_node: wait", a partition of stale nodes is refused. Otherwise it only
- * loses a tie (ranking.h).
+ * loses a tie (ranking.h). The devices say which of the two applies (qdevice/logic/agent/reports/replicas.c).
  *
  * The set follows the winning partition. It grows at once, so that nobody waits in a rolling reboot. It
  * shrinks only when the winner has proved that it lasts, so that the loser can still take over from a winner
@@ -18,8 +18,10 @@
 #include "qnetd/logic/rules/stale.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
+#include "common/base/alloc.h"
 #include "qnetd/logic/algorithms/verdict.h"
 #include "qnetd/logic/bookkeeping/emit.h"
 #include "qnetd/logic/cluster.h"
@@ -54,10 +56,24 @@ static bool is_running(const struct member *member)
     return member->claim == WIRE_CLAIM_SOLE_HOLDER || votes_without_arbiter(member);
 }
 
+/*
+ * Returns whether the member's ring has removed the current nodes from its node list, and so is quorate
+ * without the vote. If it were refused, the current nodes would keep the vote, and both sides would be
+ * quorate for good. A whole ring alone proves nothing: a stale node that was paused reports one too.
+ */
+static bool runs_without_current(const struct cluster *cluster, const struct member *member)
+{
+    const struct report *report = &member->reported;
+
+    return report->config.count >= 2 && node_set_is_subset(&report->membership, &report->config) &&
+           !node_set_overlap(&report->membership, &cluster->agreement.freshness.current) &&
+           !algorithm_needs_vote(cluster->algorithm, report->membership.count, report->config.count);
+}
+
 bool stale_applies_to(const struct cluster *cluster, const struct member *member)
 {
     return cluster->agreement.freshness.current.count > 0 && !reports_current_ring(cluster, member) &&
-           !is_running(member);
+           !is_running(member) && !runs_without_current(cluster, member);
 }
 
 bool stale_leaves_no_rival(const struct cluster *cluster)
@@ -72,7 +88,7 @@ bool stale_leaves_no_rival(const struct cluster *cluster)
 static void forget(struct cluster *cluster)
 {
     freshness_fini(&cluster->agreement.freshness);
-    cluster->handback.until_ms = 0;
+    cluster->handback.is_possible = false;
 }
 
 /*
@@ -99,7 +115,7 @@ void stale_on_unknown_id(struct cluster *cluster, uint64_t id)
  * nodes count as current.
  *
  * The node is also removed from the agreement, so that this happens only once, even if the node stores no new
- * ID for a long time.
+ * ID for a long time. If all nodes are new, this is another cluster, which has not asked for "wait" yet.
  */
 static void drop_reinstalled(struct cluster *cluster, uint32_t node_id)
 {
@@ -115,6 +131,8 @@ static void drop_reinstalled(struct cluster *cluster, uint32_t node_id)
     node_set_remove(&cluster->handback.current, node_id);
     if (agreement->freshness.current.count == 0)
         forget(cluster);
+    if (agreement->nodes.count == 0)
+        agreement->stale_waits = false;
 }
 
 void stale_review(struct cluster *cluster)
@@ -122,13 +140,78 @@ void stale_review(struct cluster *cluster)
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!member_is_reporting(cluster, m))
             continue;
-        if (!m->state.stale_waits || m->state.setting_s == 0)
+        if (!m->state.stale_waits && !m->state.stale_is_default)
             cluster->agreement.stale_waits = false;
         if (m->has_state && m->state.stored.id == 0 && node_set_has(&cluster->agreement.nodes, m->node_id))
             drop_reinstalled(cluster, m->node_id);
     }
     if (!can_keep_record(cluster))
         forget(cluster);
+}
+
+/* ---- how long a node has been left out ---- */
+
+/* Returns since when the vote has left this node out, which must not be one of its holders. */
+static uint64_t absent_since_ms(const struct cluster *cluster, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < cluster->absences.count; i++)
+        if (cluster->absences.entries[i].node_id == node_id)
+            return cluster->absences.entries[i].since_ms;
+    return cluster->granted.since_ms;
+}
+
+/* Returns whether the vote had left this node out for long enough, at that time, to make it stale. */
+static bool was_long_absent(const struct cluster *cluster, uint32_t node_id, uint64_t at_ms)
+{
+    return !node_set_has(&cluster->granted.nodes, node_id) &&
+           at_ms >= absent_since_ms(cluster, node_id) + EXTENDED_DELAY_MS;
+}
+
+/* Removes the long absent nodes from the set. Returns when the last of them left, or 0 if there is none. */
+static uint64_t remove_long_absent(const struct cluster *cluster, struct node_set *nodes, uint64_t at_ms)
+{
+    uint64_t left_ms = 0;
+
+    for (uint32_t i = nodes->count; i-- > 0;) {
+        if (!was_long_absent(cluster, nodes->ids[i], at_ms))
+            continue;
+        left_ms = MAX(left_ms, absent_since_ms(cluster, nodes->ids[i]));
+        node_set_remove(nodes, nodes->ids[i]);
+    }
+    return left_ms;
+}
+
+/* Converts a past time of the monotonic clock to seconds since 1970. */
+static uint32_t wall_s_at(const struct arbiter *a, uint64_t at_ms)
+{
+    return a->wall_s - MIN(a->wall_s, (uint32_t)((a->now_ms - at_ms) / 1000));
+}
+
+/*
+ * Keeps the times of the nodes that the new winners leave out again. Each node has its own time. If every
+ * departure restarted one common period, nodes that stop a few seconds apart would all stay current, however
+ * far the first one is behind the last.
+ */
+static void carry_absences_over(struct cluster *cluster)
+{
+    const struct node_set *current = &cluster->agreement.freshness.current;
+    struct cluster_absences next = {q_calloc(current->count, sizeof(*next.entries)), 0};
+
+    for (uint32_t i = 0; i < current->count && cluster->granted.nodes.count > 0; i++) {
+        uint32_t id = current->ids[i];
+
+        if (!node_set_has(&cluster->granted.nodes, id) && !node_set_has(&cluster->winner, id))
+            next.entries[next.count++] = (struct absence){id, absent_since_ms(cluster, id)};
+    }
+    free(cluster->absences.entries);
+    cluster->absences = next;
+}
+
+/* A node that has been without quorum may be reset by its watchdog in the next few seconds. */
+void stale_on_ack(struct member *member, uint64_t now_ms)
+{
+    if (member_would_regain_vote(member))
+        member->vote.steady_from_ms = now_ms + EXTENDED_DELAY_MS;
 }
 
 /* ---- a winner that is shutting down too ---- */
@@ -140,18 +223,25 @@ void stale_review(struct cluster *cluster)
  * extended lease at once because the others have shut down cleanly. That makes the others stale. If this node
  * is the standby, the primary would have to wait for it at the next start.
  *
- * So if all winners shut down cleanly within EXTENDED_DELAY_MS of getting the vote, the saved nodes become
- * current again. Writes in that period are not protected after a split either. There is no handback if a
- * winner has reported a promoted resource, because a primary may have acknowledged writes in those seconds.
+ * So if all winners shut down cleanly, the saved nodes become current again, except for those that have been
+ * left out for EXTENDED_DELAY_MS by then. Writes in that period are not protected after a split either. There
+ * is no handback if a winner has reported a promoted resource, because a primary may have acknowledged writes
+ * in those seconds.
  */
-void stale_on_grant(struct arbiter *a, struct cluster *cluster)
+static void prepare_handback(struct cluster *cluster)
 {
     struct cluster_handback *handback = &cluster->handback;
 
-    handback->until_ms = a->now_ms + EXTENDED_DELAY_MS;
+    handback->is_possible = true;
     node_set_copy(&handback->current, &cluster->agreement.freshness.current);
     handback->since_s = cluster->agreement.freshness.since_s;
     node_set_fini(&handback->left);
+}
+
+void stale_on_grant(struct cluster *cluster)
+{
+    carry_absences_over(cluster);
+    prepare_handback(cluster);
 }
 
 /*
@@ -165,7 +255,7 @@ static void review_handback(struct cluster *cluster)
             continue;
         node_set_remove(&cluster->handback.left, m->node_id);
         if (m->state.promoted)
-            cluster->handback.until_ms = 0;
+            cluster->handback.is_possible = false;
     }
 }
 
@@ -173,34 +263,45 @@ void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct 
 {
     struct cluster_handback *handback = &cluster->handback;
     struct freshness *freshness = &cluster->agreement.freshness;
+    uint64_t left_ms;
 
-    if (a->now_ms >= handback->until_ms || !node_set_has(&cluster->granted.nodes, member->node_id))
+    if (!handback->is_possible || !node_set_has(&cluster->granted.nodes, member->node_id))
         return;
     node_set_add(&handback->left, member->node_id);
-    if (!node_set_is_subset(&cluster->granted.nodes, &handback->left) ||
-        node_set_is_subset(&handback->current, &freshness->current))
+    if (!node_set_is_subset(&cluster->granted.nodes, &handback->left))
+        return;
+    left_ms = remove_long_absent(cluster, &handback->current, a->now_ms);
+    if (node_set_is_subset(&handback->current, &freshness->current))
         return;
     node_set_unite(&freshness->current, &handback->current);
-    freshness->since_s = handback->since_s;
+    freshness->since_s = left_ms != 0 ? wall_s_at(a, left_ms) : handback->since_s;
     emit_cluster_note(a, LOG_INFO, cluster, member->node_id,
                       "it has shut down right after the other nodes, so they are current again");
 }
 
 /* ---- following the winner ---- */
 
-/* Makes the nodes of the member's ring the only current nodes. */
-static void shrink_to(struct arbiter *a, struct cluster *cluster, const struct member *member)
+/* Completes the record after the member's ring has made other nodes stale, which left at `since_ms`. */
+static void note_shrunk(struct arbiter *a, struct cluster *cluster, const struct member *member,
+                        uint64_t since_ms)
 {
     struct freshness *freshness = &cluster->agreement.freshness;
     char nodes[64];
 
-    node_set_copy(&freshness->current, &member->reported.membership);
     freshness->ring_seq = member->reported.ring.seq;
-    freshness->since_s = a->wall_s;
-    if (member->vote.verdict == WIRE_VOTE_ACK && node_set_equal(&cluster->granted.nodes, &freshness->current))
-        freshness->since_s -= MIN(a->wall_s, (uint32_t)((a->now_ms - cluster->granted.since_ms) / 1000));
+    freshness->since_s = wall_s_at(a, since_ms);
     node_set_text(&freshness->current, nodes, sizeof(nodes));
     emit_cluster_note(a, LOG_INFO, cluster, 0, "all nodes except %s are stale from now on", nodes);
+}
+
+/* Makes the nodes of the member's ring the only current nodes. */
+static void shrink_to(struct arbiter *a, struct cluster *cluster, const struct member *member)
+{
+    const struct node_set *ring = &member->reported.membership;
+    bool has_vote = member->vote.verdict == WIRE_VOTE_ACK && node_set_equal(&cluster->granted.nodes, ring);
+
+    node_set_copy(&cluster->agreement.freshness.current, ring);
+    note_shrunk(a, cluster, member, has_vote ? cluster->granted.since_ms : a->now_ms);
 }
 
 /* Makes the member's stale ring current, and remembers the formerly current nodes as displaced. */
@@ -212,7 +313,7 @@ static void displace(struct arbiter *a, struct cluster *cluster, const struct me
                       "node %u may have run later than the nodes that get the vote now, and have newer data",
                       node_set_lowest(&freshness->current));
     node_set_move(&freshness->displaced, &freshness->current);
-    cluster->handback.until_ms = 0;
+    cluster->handback.is_possible = false;
     shrink_to(a, cluster, member);
 }
 
@@ -237,15 +338,23 @@ static void grow(struct cluster *cluster)
 }
 
 /*
- * Returns whether the winners have run alone for long enough to make the other nodes stale. This goes by the
- * winner's messages and not by a timer, because the connection of a dead node stays open for seconds. Neither
- * a new ring of the same nodes nor a new connection restarts the period.
+ * Returns whether the winners have run without a current node for long enough to make it stale. This goes by
+ * the winner's messages and not by a timer, because the connection of a dead node stays open for seconds. A
+ * new ring of the same nodes does not restart the period, but a regained vote does. A winner without quorum
+ * writes nothing, and so makes nobody stale.
  */
 bool stale_is_due(const struct cluster *cluster, const struct member *member)
 {
-    return cluster->agreement.freshness.current.count > cluster->winner.count &&
-           member_is_winner(cluster, member) && !member_awaits_ack(cluster, member) &&
-           member->heard_ms >= MAX(cluster->granted.since_ms + EXTENDED_DELAY_MS, cluster->steady_from_ms);
+    const struct node_set *current = &cluster->agreement.freshness.current;
+
+    if (current->count <= cluster->winner.count || !member_is_winner(cluster, member) ||
+        member_awaits_ack(cluster, member) || member_lacks_quorum(member) ||
+        member->heard_ms < MAX(member->vote.steady_from_ms, cluster->steady_from_ms))
+        return false;
+    for (uint32_t i = 0; i < current->count; i++)
+        if (was_long_absent(cluster, current->ids[i], member->heard_ms))
+            return true;
+    return false;
 }
 
 /*
@@ -254,15 +363,17 @@ bool stale_is_due(const struct cluster *cluster, const struct member *member)
  */
 static void follow_member(struct arbiter *a, struct cluster *cluster, const struct member *member)
 {
-    const struct node_set *current = &cluster->agreement.freshness.current;
+    struct node_set *current = &cluster->agreement.freshness.current;
     bool has_planned_lease =
         member->grant.planned_s > 0 && node_set_equal(&member->grant.half, &cluster->winner);
     bool is_independent = has_planned_lease || votes_without_arbiter(member);
 
     if (reports_current_ring(cluster, member)) {
         grow(cluster);
-        if (stale_is_due(cluster, member) || (is_independent && current->count > cluster->winner.count))
+        if (is_independent && current->count > cluster->winner.count)
             shrink_to(a, cluster, member);
+        else if (stale_is_due(cluster, member))
+            note_shrunk(a, cluster, member, remove_long_absent(cluster, current, member->heard_ms));
     } else if (!node_set_overlap(&cluster->winner, current) &&
                (is_running(member) || !member_awaits_ack(cluster, member))) {
         displace(a, cluster, member);

@@ -9,7 +9,7 @@
 #include "qnetd/logic/state.h"
 
 /*
- * Ends "stale_node: wait" if a node no longer asks for it, and forgets the set of current nodes if it may be
+ * Ends "stale_node: wait" if a node asks for "vote", and forgets the set of current nodes if it may be
  * wrong. Called before a decision.
  */
 void stale_review(struct cluster *cluster);
@@ -18,8 +18,8 @@ void stale_review(struct cluster *cluster);
 void stale_on_unknown_id(struct cluster *cluster, uint64_t id);
 
 /*
- * Returns whether this member is stale: it is not current, shares no recent ring with a current node, and is
- * not already casting the vote. A partition is stale if all its reporting members are.
+ * Returns whether this member is stale: it is not current, shares no recent ring with a current node, and
+ * would not run anyway. A partition is stale if all its reporting members are.
  */
 bool stale_applies_to(const struct cluster *cluster, const struct member *member);
 
@@ -29,13 +29,16 @@ bool stale_leaves_no_rival(const struct cluster *cluster);
 /* Brings the set of current nodes into line with cluster->winner. May be called at any time. */
 void stale_follow_winner(struct arbiter *a, struct cluster *cluster);
 
-/* Prepares a handback after the vote has moved. cluster->granted already holds the new winners. */
-void stale_on_grant(struct arbiter *a, struct cluster *cluster);
+/* Notes that the vote moves to cluster->winner. Call it before cluster->granted changes. */
+void stale_on_grant(struct cluster *cluster);
+
+/* Notes that the member is about to be sent ACK. */
+void stale_on_ack(struct member *member, uint64_t now_ms);
 
 /* Notes that the member's connection has ended with a clean shutdown. */
 void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct member *member);
 
-/* Returns whether this member has had the vote for long enough to make the other current nodes stale. */
+/* Returns whether this member has had the vote for long enough to make another current node stale. */
 bool stale_is_due(const struct cluster *cluster, const struct member *member);
 
 /* Makes the sender's stale partition current, if all current nodes have now been confirmed off. */

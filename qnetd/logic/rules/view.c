@@ -53,8 +53,7 @@ static void add_report(struct view_storage *storage, const struct cluster *clust
     }
     partition->stale = partition->stale && stale_applies_to(cluster, member);
     arrival_add_member(partition, cluster, member, now_ms);
-    partition->has_claimed = partition->has_claimed || member->has_claimed;
-    partition->works = partition->works || incumbent_member_works(member, now_ms);
+    incumbent_add_member(partition, cluster, member, storage->config.count, now_ms);
     partition->promised = member->state.promised && partition->members.count == 1;
     partition->reporting++;
     partition->highest_reporting = member->node_id;
@@ -274,7 +273,6 @@ enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t 
         return VIEW_UNSTABLE;
     if (overlap)
         settle_overlap(storage, cluster);
-    incumbent_mark(cluster, storage->config.count, storage->partitions, storage->view.partition_count);
     storage->view.recovering = is_recovering(cluster, now_ms);
     storage->knows_all = names_only_configured(cluster, &storage->config);
     if (algorithm_table[cluster->algorithm].needs_config)

@@ -154,7 +154,7 @@ static bool has_older_ring(const struct node *node)
 }
 
 /*
- * Helps a half that is refused as stale because its ring is older than the recorded one, and none of its
+ * Helps a side that is refused as stale because its ring is older than the recorded one, and none of its
  * current nodes reaches the arbiter (docs/design/safety.md, "Stale nodes", rule 2). Repairs the path of one
  * such node, which must be enough.
  */
@@ -162,10 +162,11 @@ static bool attend_older_ring(struct node *node)
 {
     struct sim_cluster *cluster = node->cluster;
     node_mask current = node->data.awaited & node->members;
+    bool is_minority = cluster->settings.algorithm == WIRE_ALGORITHM_FFSPLIT &&
+                       2 * mask_count(node->members) < mask_count(cluster->config);
     struct node *cut_off = NULL;
 
-    if (current == 0 || is_absent(node) || 2 * mask_count(node->members) != mask_count(cluster->config) ||
-        !has_older_ring(node)) {
+    if (current == 0 || is_absent(node) || is_minority || !has_older_ring(node)) {
         return false;
     }
     for (node_mask rest = current; rest != 0; rest &= rest - 1) {

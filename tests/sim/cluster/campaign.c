@@ -13,6 +13,8 @@
 #include "tests/sim/cluster/scenario.h"
 #include "tests/sim/mutations/mutations.h"
 
+/* So many runs may need an exception to STEADY even in the shortest campaign. */
+#define EXCEPTIONS_BY_CHANCE 4
 #define TAIL_LINES 120
 #define START_MS 1000000
 
@@ -27,6 +29,7 @@ static const struct {
     {"lease_wait", MUTATION_lease_wait},
     {"stable_view", MUTATION_stable_view},
     {"size_beats_incumbent", MUTATION_size_beats_incumbent},
+    {"vote_inherited", MUTATION_vote_inherited},
     {"active_not_kept", MUTATION_active_not_kept},
     {"score_ignored", MUTATION_score_ignored},
     {"quarantine", MUTATION_quarantine},
@@ -90,6 +93,7 @@ static const struct {
     {"lease_before_record", MUTATION_lease_before_record},
     {"old_ring_counts", MUTATION_old_ring_counts},
     {"no_handback", MUTATION_no_handback},
+    {"wait_needs_lease", MUTATION_wait_needs_lease},
     {"late_handback", MUTATION_late_handback},
     {"primary_hands_back", MUTATION_primary_hands_back},
     {"one_hands_back", MUTATION_one_hands_back},
@@ -422,45 +426,71 @@ static void print_overlaps(const struct campaign *campaign)
     }
 }
 
+static const char *const count_names[COUNT_KINDS] = {
+    [COUNT_EXTENDED] = "an extended lease",
+    [COUNT_KEPT_EXTENDED] = "quorum kept by it",
+    [COUNT_KEPT_HALF] = "by several nodes",
+    [COUNT_RELAYED] = "its end relayed",
+    [COUNT_REPLACED] = "a node replaced",
+    [COUNT_DISK_RESET] = "a disk reset at boot",
+    [COUNT_REFUSED] = "a node refused because of it",
+    [COUNT_ELECTED] = "an election",
+    [COUNT_KEPT_ELECTED] = "quorum kept by it",
+    [COUNT_STALE] = "a stale node refused",
+    [COUNT_HANDED_BACK] = "the current nodes handed back",
+    [COUNT_CONFIRMED_OFF] = "a node confirmed to be off",
+    [COUNT_RESUMED] = "the only holders back after a restart",
+    [COUNT_HANDOVER] = "a late handover excused",
+    [COUNT_OLDER_RING] = "a path repaired for an older ring",
+    [COUNT_MOVED_LISTS] = "a working side that lost the vote while node lists differed",
+    [COUNT_MOVED_DISPUTED] = "in a disputed view",
+    [COUNT_MOVED_BARRED] = "because it was refused, excluded or had promised",
+    [COUNT_MOVED_LAPSED] = "after its lease or its arbiter had ended",
+    [COUNT_MOVED_CASTING] = "to a rival that was still casting",
+    [COUNT_MOVED_BACK] = "back to a larger ring",
+    [COUNT_MOVED_SCORE] = "to a half with a higher score",
+    [COUNT_MOVED_KEEP_OFF] = "without keep-active-partition",
+    [COUNT_OVERLAP] = "overlapping attempts",
+    [COUNT_ATTEMPTS_FULL] = "as many as allowed",
+    [COUNT_LATE_WINNER] = "a late winner",
+    [COUNT_RUNNER_UP] = "a runner-up",
+    [COUNT_LATE_LOOKUP] = "a late lookup",
+    [COUNT_REMOVED] = "an attempt's address removed",
+    [COUNT_EARLY_SWITCH] = "an early switch",
+};
+
 static void print_counts(const struct campaign *campaign)
 {
-    static const char *const names[COUNT_KINDS] = {
-        [COUNT_EXTENDED] = "an extended lease",
-        [COUNT_KEPT_EXTENDED] = "quorum kept by it",
-        [COUNT_KEPT_HALF] = "by several nodes",
-        [COUNT_RELAYED] = "its end relayed",
-        [COUNT_REPLACED] = "a node replaced",
-        [COUNT_DISK_RESET] = "a disk reset at boot",
-        [COUNT_REFUSED] = "a node refused because of it",
-        [COUNT_ELECTED] = "an election",
-        [COUNT_KEPT_ELECTED] = "quorum kept by it",
-        [COUNT_STALE] = "a stale node refused",
-        [COUNT_HANDED_BACK] = "the current nodes handed back",
-        [COUNT_CONFIRMED_OFF] = "a node confirmed to be off",
-        [COUNT_RESUMED] = "the only holders back after a restart",
-        [COUNT_HANDOVER] = "a late handover excused",
-        [COUNT_OLDER_RING] = "a path repaired for an older ring",
-        [COUNT_MOVED_LISTS] = "a working side that lost the vote while node lists differed",
-        [COUNT_MOVED_DISPUTED] = "in a disputed view",
-        [COUNT_MOVED_BARRED] = "because it was refused, excluded or had promised",
-        [COUNT_MOVED_LAPSED] = "after its lease or its arbiter had ended",
-        [COUNT_MOVED_CASTING] = "to a rival that was still casting",
-        [COUNT_MOVED_SCORE] = "to a half with a higher score",
-        [COUNT_MOVED_KEEP_OFF] = "without keep-active-partition",
-        [COUNT_OVERLAP] = "overlapping attempts",
-        [COUNT_ATTEMPTS_FULL] = "as many as allowed",
-        [COUNT_LATE_WINNER] = "a late winner",
-        [COUNT_RUNNER_UP] = "a runner-up",
-        [COUNT_LATE_LOOKUP] = "a late lookup",
-        [COUNT_REMOVED] = "an attempt's address removed",
-        [COUNT_EARLY_SWITCH] = "an early switch",
-    };
-
     for (unsigned i = 0; i < COUNT_KINDS; i++) {
-        (void)printf("%s %s: %llu", i == 0 ? "runs with" : ";", names[i],
+        (void)printf("%s %s: %llu", i == 0 ? "runs with" : ";", count_names[i],
                      (unsigned long long)campaign->runs_with[i]);
     }
     (void)printf("\n");
+}
+
+/*
+ * Fails the campaign if an exception to STEADY was needed in too many runs: it would then hide a needless
+ * move of the vote. Each limit is about three times the largest share in any mode.
+ */
+static void limit_exceptions(struct campaign *campaign)
+{
+    static const uint64_t permille_max[COUNT_KINDS] = {
+        [COUNT_MOVED_LISTS] = 3,   [COUNT_MOVED_DISPUTED] = 30, [COUNT_MOVED_BARRED] = 90,
+        [COUNT_MOVED_LAPSED] = 15, [COUNT_MOVED_CASTING] = 6,   [COUNT_MOVED_BACK] = 6,
+        [COUNT_MOVED_SCORE] = 70,  [COUNT_MOVED_KEEP_OFF] = 50};
+
+    for (unsigned i = 0; i < COUNT_KINDS && campaign->failures == 0 && campaign_mutation() == NULL; i++) {
+        uint64_t limit = EXCEPTIONS_BY_CHANCE + campaign->runs * permille_max[i] / 1000;
+
+        if (permille_max[i] == 0 || campaign->runs_with[i] <= limit) {
+            continue;
+        }
+        campaign->failures++;
+        (void)snprintf(campaign->failure, sizeof campaign->failure,
+                       "STEADY: %llu runs needed the exception \"%s\", and only %llu may",
+                       (unsigned long long)campaign->runs_with[i], count_names[i], (unsigned long long)limit);
+        (void)printf("%s\n", campaign->failure);
+    }
 }
 
 bool campaign_run(struct campaign *campaign)
@@ -470,6 +500,7 @@ bool campaign_run(struct campaign *campaign)
     } else {
         run_share(campaign, 0);
     }
+    limit_exceptions(campaign);
     if (!campaign->quiet) {
         (void)printf(
             "%llu runs, %llu events, %llu faults, %llu hours of virtual time, %llu ACKs; slowest recovery "

@@ -28,6 +28,14 @@ static void give_version(struct sim_cluster *cluster, node_mask nodes, uint32_t 
     }
 }
 
+static bool needs_vote(const struct sim_cluster *cluster, node_mask ring, node_mask config)
+{
+    if (cluster->settings.algorithm == WIRE_ALGORITHM_FFSPLIT) {
+        return 2 * mask_count(ring) <= mask_count(config) + 1;
+    }
+    return mask_count(ring) < mask_count(config);
+}
+
 /* Returns whether all members are still in the node's ring. */
 static bool ring_is_intact(const struct node *node)
 {
@@ -78,7 +86,7 @@ static void write_data(struct node *node)
 static void replicate(struct node *node)
 {
     struct sim_cluster *cluster = node->cluster;
-    bool needs_no_vote = 2 * mask_count(node->members) > mask_count(node->config) + 1;
+    bool needs_no_vote = !needs_vote(cluster, node->members, node->config);
 
     if (wire_ring_id_equal(node->data.ring, node->ring)) {
         return;
@@ -89,10 +97,7 @@ static void replicate(struct node *node)
                  needs_no_vote ? cluster->data.version : version_of(cluster, node->members));
 }
 
-/*
- * Returns whether the data is no longer protected: records were lost, a disk was bad, a node was removed, or
- * a node has switched without_arbiter off.
- */
+/* Returns whether the data is unprotected: records were lost, a disk was bad, or a node was removed. */
 static bool is_in_doubt(const struct sim_cluster *cluster)
 {
     bool any = cluster->world->records_lost || cluster->world->hosts[0].disk_faults.has_been_bad;
@@ -100,7 +105,7 @@ static bool is_in_doubt(const struct sim_cluster *cluster)
     for (node_mask rest = cluster->config; rest != 0; rest &= rest - 1) {
         const struct node *node = &cluster->nodes[__builtin_ctz(rest)];
 
-        any = any || node->disk.damaged || node->waits.was_removed || node->without_arbiter_s == 0;
+        any = any || node->disk.damaged || node->waits.was_removed;
     }
     return any;
 }
@@ -144,8 +149,7 @@ void data_on_all_served(struct sim_cluster *cluster)
     const struct arbiter_settings *arbiter = &cluster->world->hosts[0].settings;
 
     if (cluster->world->stale_waits && cluster->settings.tls && arbiter->strict &&
-        arbiter->client_cert_required && cluster->settings.algorithm != WIRE_ALGORITHM_TEST &&
-        wire_has_halves(cluster->settings.algorithm, mask_count(cluster->config))) {
+        arbiter->client_cert_required && cluster->settings.algorithm != WIRE_ALGORITHM_TEST) {
         cluster->data.is_protected = true;
     }
 }
@@ -249,9 +253,8 @@ static void on_ack(const struct conn *conn)
     struct node *node = conn->node;
     struct sim_cluster *cluster = node->cluster;
     const struct ledger *report = &node->ledger;
-    bool needs_vote = 2 * mask_count(report->membership) <= mask_count(report->config) + 1;
 
-    if (cluster->data.is_protected && needs_vote &&
+    if (cluster->data.is_protected && needs_vote(cluster, report->membership, report->config) &&
         version_of(cluster, report->membership) < cluster->data.version) {
         world_fail(node->world, "STALE", "%s: node %u gets the vote with version %u of %u", cluster->name,
                    node->id, node->data.version, cluster->data.version);
@@ -286,7 +289,8 @@ void data_on_verdict(const struct conn *conn, const struct wire_message *message
      * so the reason may not be about this node.
      */
     if (node->data.awaited == 0 ||
-        2 * mask_count(node->ledger.membership) < mask_count(node->ledger.config) ||
+        (cluster->settings.algorithm == WIRE_ALGORITHM_FFSPLIT &&
+         2 * mask_count(node->ledger.membership) < mask_count(node->ledger.config)) ||
         (node->data.awaited & node_bit(node) &&
          (node->rights.promised || node->device == NULL || cluster->contradiction_ms != 0))) {
         return;

@@ -61,9 +61,32 @@ static bool works(const struct sim_cluster *cluster)
            (side.has_quorate || cluster->world->now_ms < steady->acked_ms + QUORUM_DELAY_MS);
 }
 
+static bool ranks_higher(struct side one, struct side other)
+{
+    return one.score > other.score || (one.score == other.score && one.reporting > other.reporting);
+}
+
+/*
+ * Returns whether the larger side that has lost the vote is back in the same ring, and must get it again. The
+ * arbiter must remember that side, which is certain only within one run, and without etcd.
+ */
+static bool larger_side_is_back(const struct sim_cluster *cluster)
+{
+    const struct cluster_grants *grants = &cluster->grants;
+    node_mask larger = grants->larger.nodes;
+
+    if (larger == 0 || cluster->world->several || !cluster->settings.tls ||
+        !grants->host->settings.client_cert_required || grants->host->life != grants->life) {
+        return false;
+    }
+    return wire_ring_id_equal(cluster->nodes[__builtin_ctz(larger)].ring, grants->larger.ring) &&
+           ranks_higher(side_of(cluster, larger, false), side_of(cluster, cluster->steady.nodes, false));
+}
+
 bool steady_keeps_vote(const struct sim_cluster *cluster, node_mask nodes)
 {
-    return is_lms(cluster) && cluster->steady.nodes == nodes && works(cluster);
+    return is_lms(cluster) && cluster->steady.nodes == nodes && works(cluster) &&
+           !larger_side_is_back(cluster);
 }
 
 /* ---- the exceptions ---- */
@@ -114,15 +137,17 @@ static bool says_it_is_casting(const struct node *node, const struct node *loser
     return is_rival(node, loser) && node->ledger.reported && node->ledger.now_conn->claims_to_cast;
 }
 
-static bool ranks_higher(struct side one, struct side other)
-{
-    return one.score > other.score || (one.score == other.score && one.reporting > other.reporting);
-}
-
 static bool may_score_higher(const struct node *node, const struct node *loser)
 {
     return is_rival(node, loser) && ranks_higher(side_of(node->cluster, node->ledger.membership, true),
                                                  side_of(node->cluster, loser->ledger.membership, false));
+}
+
+static bool may_take_back(const struct node *node, const struct node *loser)
+{
+    return wire_ring_id_equal(node->cluster->grants.rings[node - node->cluster->nodes], node->ledger.ring) &&
+           mask_count(node->ledger.membership) > mask_count(loser->ledger.membership) &&
+           may_score_higher(node, loser);
 }
 
 static bool lacks_keep_active(const struct node *node, const struct node *loser)
@@ -150,6 +175,9 @@ static enum sim_count find_exception(const struct node *loser, const struct wire
     }
     if (any_node(loser, says_it_is_casting)) {
         return COUNT_MOVED_CASTING;
+    }
+    if (is_lms(cluster) && !cluster->data.is_protected && any_node(loser, may_take_back)) {
+        return COUNT_MOVED_BACK;
     }
     if (!is_lms(cluster) && any_node(loser, may_score_higher)) {
         return COUNT_MOVED_SCORE;
@@ -184,6 +212,12 @@ static bool may_rank_as_high(const struct node *node, const struct node *loser)
                                                   side_of(node->cluster, node->ledger.membership, true));
 }
 
+/* The rule CURRENT checks that such a refusal is right. */
+static bool may_be_refused_as_stale(const struct node *node)
+{
+    return node->world->stale_waits && node->world->now_ms >= node->data.current_until_ms;
+}
+
 /*
  * Checks PARTS. Under lms, WINNER accepts whichever side has the vote in the end, so the ranking is checked
  * here, when a node loses the vote. A pair is left out, because leases and promises can decide there.
@@ -200,12 +234,36 @@ static void check_part(const struct node *loser)
         any_node(loser, may_rank_as_high)) {
         return;
     }
-    if (any_node(loser, may_exclude)) {
+    if (any_node(loser, may_exclude) || may_be_refused_as_stale(loser)) {
         loser->world->counts[COUNT_MOVED_BARRED]++;
         return;
     }
     world_fail(loser->world, "PARTS", "%s: {%s} loses the vote, although it ranks highest", cluster->name,
                mask_text(cluster, loser->ledger.membership, text));
+}
+
+/* Notes an ACK, while cluster->steady is still the side that got the previous one. */
+static void note_grant(const struct conn *conn)
+{
+    struct sim_cluster *cluster = conn->node->cluster;
+    const struct ledger *ledger = &conn->node->ledger;
+    struct cluster_grants *grants = &cluster->grants;
+    node_mask before = cluster->steady.nodes;
+
+    for (node_mask rest = ledger->membership; rest != 0; rest &= rest - 1) {
+        grants->rings[__builtin_ctz(rest)] = ledger->ring;
+    }
+    if (before != ledger->membership) {
+        bool was_larger =
+            !(before & ledger->membership) && mask_count(before) > mask_count(ledger->membership);
+
+        grants->larger = was_larger ? cluster->steady : (struct cluster_steady){0};
+    }
+    if (grants->host != conn->host || grants->life != conn->host->life) {
+        grants->larger.nodes = 0;
+    }
+    grants->host = conn->host;
+    grants->life = conn->host->life;
 }
 
 void steady_on_verdict(const struct conn *conn, const struct wire_message *message)
@@ -223,6 +281,7 @@ void steady_on_verdict(const struct conn *conn, const struct wire_message *messa
         steady->is_refused = steady->is_refused || is_same;
         return;
     }
+    note_grant(conn);
     if (!is_same || ledger->verdict != WIRE_VOTE_ACK) {
         *steady = (struct cluster_steady){ledger->membership, ledger->ring, node->world->now_ms, false};
     }

@@ -616,6 +616,9 @@ static unsigned roll_node_count(struct world *world)
 {
     struct prng *prng = dice(world);
 
+    if (world->stale_waits && world->seed % 3 == 0) {
+        return prng_chance(prng, 650) ? 3 : 5;
+    }
     if (world->halves) {
         return prng_chance(prng, 650) ? 2 : prng_chance(prng, 750) ? 4 : 6;
     }
@@ -647,6 +650,9 @@ static void add_cluster(struct world *world, const struct core_ops *core)
             ops[i] = &device_agent;
         }
         settings.algorithm = node_count > 2 ? WIRE_ALGORITHM_FFSPLIT : settings.algorithm;
+        if (node_count % 2 == 1 && prng_chance(prng, 850)) {
+            settings.algorithm = WIRE_ALGORITHM_LMS;
+        }
         settings.tls = prng_chance(prng, 970);
     }
     if (settings.algorithm != WIRE_ALGORITHM_2NODELMS && node_count < SIM_NODES_MAX &&

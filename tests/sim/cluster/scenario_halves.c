@@ -66,7 +66,9 @@ bool scenario_has_halves(const struct sim_cluster *cluster)
             return false;
         }
     }
-    return wire_has_halves(cluster->settings.algorithm, mask_count(cluster->config));
+    /* Stale nodes wait in any cluster. With an odd number of nodes, one "half" is larger by a node. */
+    return wire_has_halves(cluster->settings.algorithm, mask_count(cluster->config)) ||
+           (cluster->world->stale_waits && mask_count(cluster->config) > 2);
 }
 
 /* ---- settings ------------------------------------------------------------------------------------------ */

@@ -2,6 +2,7 @@
 #include "tests/sim/cluster/scripted.h"
 
 #include "tests/sim/cluster/arbiter_host.h"
+#include "tests/sim/cluster/check.h"
 #include "tests/sim/cluster/check_waits.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
@@ -74,6 +75,25 @@ void scripted_restart_after_crash(struct world *world, uint64_t seed)
     world->hosts[0].restart_ms = 200;
     arbiter_host_stop(&world->hosts[0]);
     run_for(world, SETTLED_MS);
+}
+
+void scripted_majority_out_of_reach(struct world *world, uint64_t seed)
+{
+    struct node *nodes = start(world, seed, WIRE_ALGORITHM_LMS, 3);
+    char why[160];
+
+    nodes[2].color = 1;
+    core_model.topology_changed(nodes->cluster);
+    run_for(world, SETTLED_MS);
+    network_path(&nodes[0], false, false);
+    network_path(&nodes[1], false, false);
+    run_for(world, SETTLED_MS);
+    network_path(&nodes[0], true, true);
+    network_path(&nodes[1], true, true);
+    run_for(world, SETTLED_MS);
+    if (!check_winner(nodes->cluster, why, sizeof why)) {
+        world_fail(world, "WINNER", "%s", why);
+    }
 }
 
 static void shut_down(struct node *node)

@@ -16,6 +16,9 @@ void scripted_late_answer(struct world *world, uint64_t seed);
 /* Crashes nodes under lms, and restarts the arbiter long after their grants have ended. */
 void scripted_restart_after_crash(struct world *world, uint64_t seed);
 
+/* Splits three nodes under lms, and lets the majority lose the arbiter for a while. */
+void scripted_majority_out_of_reach(struct world *world, uint64_t seed);
+
 /*
  * Lets two of four nodes write alone, with "stale_node: wait". One of them crashes, the other shuts down
  * cleanly, and then the stale nodes return.

@@ -327,6 +327,17 @@ struct cluster_steady {
     bool is_refused;   /* one of its nodes has since been sent NACK for that ring */
 };
 
+/* What the arbiters have granted before (check_steady.h). */
+struct cluster_grants {
+    /* For each node, the ring of its latest ACK. */
+    struct wire_ring_id rings[SIM_NODES_MAX];
+    /* The side that has lost the vote to the present one, if it was larger. Otherwise it has no nodes. */
+    struct cluster_steady larger;
+    /* The run of the arbiter that sent the latest ACK. */
+    const struct arbiter_host *host;
+    uint64_t life;
+};
+
 struct node_disk {
     struct agent_stored stored;
     struct agent_stored storing; /* the data of the newest write */
@@ -488,6 +499,7 @@ struct sim_cluster {
     struct cluster_data data;
     struct cluster_restart restart;
     struct cluster_steady steady;
+    struct cluster_grants grants;
     struct lan lan;
     node_mask client_nodes; /* the nodes with a CPG client (real cores only) */
     bool reformed;          /* at the last check, each partition was one ring */
@@ -616,6 +628,7 @@ enum sim_count {
     COUNT_MOVED_BARRED,   /* the side was refused as stale, excluded by an extended lease, or had promised */
     COUNT_MOVED_LAPSED,   /* its vote had run out, or was from an earlier arbiter */
     COUNT_MOVED_CASTING,  /* a rival was still casting a vote */
+    COUNT_MOVED_BACK,     /* lms: a larger rival had the vote in its present ring before */
     COUNT_MOVED_SCORE,    /* ffsplit: the rival half had better heuristics, or more nodes connected */
     COUNT_MOVED_KEEP_OFF, /* ffsplit: keep-active-partition was off */
 

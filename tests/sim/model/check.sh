@@ -57,6 +57,7 @@ model=stale.pml
 for nodes in 2 4; do
     search 0 "of $nodes nodes, the stale ones wait and no others" "-DN=$nodes"
 done
+search 0 "so do those of 3 nodes under lms" -DN=3 -DLMS
 search 1 "a stale node is refused" -DN=2 -DSEE_REFUSAL
 for rule in NO_GROWTH SHRINKS_AT_ONCE FORCED_REFUSED LEASE_BEFORE_RECORD NO_DOUBT OLD_RING_COUNTS REINSTALLED_COUNTS \
     LAST_REINSTALLED_WAITS NO_HANDBACK LATE_HANDBACK PRIMARY_HANDS_BACK REINSTALLED_GETS_BACK; do
@@ -68,8 +69,11 @@ model=incumbent.pml
 search 0 "under lms, a side that has the vote and works keeps it"
 search 1 "KEPT_IN_DISPUTE gives split brain" -DKEPT_IN_DISPUTE
 search 1 "KEPT_WITHOUT_WORKING blocks a larger side" -DKEPT_WITHOUT_WORKING
-for rule in SIZE_DECIDES CLAIM_IGNORED; do
+for rule in SIZE_DECIDES RECORD_IGNORED REBOOTED_RING_COUNTS; do
     search 1 "$rule loses data" "-D$rule"
+done
+for rule in VOTE_INHERITED RING_NOT_REBUILT; do
+    search 1 "$rule leaves the vote with the smaller side" "-D$rule"
 done
 
 model=model.pml

@@ -10,6 +10,12 @@
 #define ALL ((1 << N) - 1)
 #define SIZE(s) (((s) & 1) + ((s) >> 1 & 1) + ((s) >> 2 & 1) + ((s) >> 3 & 1))
 
+#ifdef LMS
+#define MAY_WIN(s) 1
+#else
+#define MAY_WIN(s) (2 * SIZE(s) >= N)
+#endif
+
 byte ring = ALL;          /* the one that asks for the vote; 0: none does */
 bool acked, leased;
 bool forced;              /* or elected: it runs without the arbiter's consent */
@@ -43,7 +49,7 @@ inline start_afresh(s) { latest = s; entitled = s; paused = 0; paused_is_old = 0
 active proctype cluster() {
     do
     :: atomic { select (r : 1 .. 15); r = r & ALL; stop();
-                ring = (2 * SIZE(r) >= N && !(paused && (r & 1)) -> r : 0); r = 0;
+                ring = (MAY_WIN(r) && !(paused && (r & 1)) -> r : 0); r = 0;
                 latest = (ring & latest -> latest | ring : latest) }
     :: d_step { ring && !acked ->                                           /* the arbiter decides */
                 if
@@ -69,6 +75,8 @@ active proctype cluster() {
                    assert(false)
 #endif
                 fi }
+    :: atomic { acked -> select (r : 0 .. 3); r = (1 << r) & ~ring;         /* one absent node's 10 s have passed */
+                record((current & ~r)); entitled = entitled & ~r; earlier = earlier & ~r; owed = owed & ~r; r = 0 }
     :: d_step { acked -> record(ring); entitled = ring; grow_up() }         /* 10 s have passed */
     :: d_step { young -> latest = (leased -> ring : latest); grow_up() }    /* also if the winner has vanished */
     :: d_step { young && acked -> promoted = 1; owed = 0;
