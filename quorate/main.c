@@ -195,7 +195,7 @@ static const struct command commands[] = {
     {"join", "HOST", "add the arbiter at HOST to the running cluster", run_join, 1, 1,
      .may_wait = true,
      .options = {PORT, {"--replace", "move from another arbiter"},
-                 {"--stale-node=VALUE", "wait (default with a promotable resource) or vote"}, CONFIRM, WAIT},
+                 {"--stale-node=VALUE", "wait or vote (default: wait if data is replicated)"}, CONFIRM, WAIT},
      .notes = "It reads the code of quorate invite from standard input.\n" ON_EVERY_NODE},
     {"leave", "", "remove the arbiter from the running cluster", run_leave, 0, 0,
      .may_wait = true,

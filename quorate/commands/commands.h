@@ -25,7 +25,7 @@ struct setup_options {
     /* For `invite`: the address at which nodes reach this arbiter, or NULL to guess it. */
     const char *host;
     uint32_t port; /* 0 selects the default port */
-    /* For `join`: the value of stale_node, or NULL to choose it by the cluster's services. */
+    /* For `join`: the value of stale_node, or NULL to let it follow the data. */
     const char *stale_node;
     bool yes, force, dry_run, replace, wait, two_node;
     uint32_t timeout_ms; /* how long to wait for a daemon's answer */

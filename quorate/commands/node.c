@@ -241,7 +241,7 @@ enum q_err run_join(struct call *call, struct q_failure *why)
     if (facts == NULL || (options->stale_node != NULL &&
                           read_setting(&facts->core, "stale_node", options->stale_node, value, why) != Q_OK))
         return Q_ERR_INVALID;
-    if (plan_choose_stale_node(facts, &request, why) != Q_OK)
+    if (plan_check_stale_node(facts, &request, why) != Q_OK)
         return Q_ERR_INVALID;
     gather_arbiter_guest(host, facts, &facts->examination.tested.guest);
     return change_node(options, &request, facts, why);

@@ -124,6 +124,7 @@ static const struct field fields[] = {
     FACT(device.presence), FACT(device.presence_since), FACT(device.extended_left_s), FACT(device.promised),
     FACT(device.elected), FACT(device.votes_yes), FACT(device.was_closed_cleanly),
     FACT(device.arbiter_is_local), FACT(device.has_agreement), FACT(device.weight.is_known),
+    FACT(core.wait_for_all),
     FACT(device.weights.count),
     FACT(device_unit.starts_at_boot),
 

@@ -277,7 +277,7 @@ static void run_join(char **words)
         request.stale_node = strchr(words[1], '=') + 1;
     else
         request.replace = words[1] != NULL;
-    if (plan_choose_stale_node(&facts, &request, &why) == Q_OK)
+    if (plan_check_stale_node(&facts, &request, &why) == Q_OK)
         change(request);
     else
         put_refusal(&why);

@@ -184,19 +184,20 @@ static bool may_be_awaited(const struct facts *facts, const struct node_facts *n
 
 /*
  * Adds advice about stale nodes and the order in which to start the nodes. It warns that `node` will become
- * stale only in a two-node cluster, because elsewhere one stale node does not matter.
+ * stale only in a pair and under lms, because elsewhere a single node gets no vote anyway.
  */
 static void add_start_order(const struct facts *facts, const struct node_facts *node,
                             struct stop_advice *advice)
 {
     struct words current = words_field(&facts->core, facts->device.presence, "current");
+    bool may_run_alone =
+        facts_peer(&facts->core) != NULL || facts_device_rules(facts).algorithm == WIRE_ALGORITHM_LMS;
 
     if (!facts->core.quorate)
         return;
     if (advice->answer != CAN_STOP_YES && 2 * current.count <= facts_count_configured(&facts->core))
         stale_add_start_order(current, stale_may_have_promotable(facts), advice->text, sizeof(advice->text));
-    else if (advice->answer == CAN_STOP_YES && stale_rule_is_in_force(facts) &&
-             facts_peer(&facts->core) != NULL)
+    else if (advice->answer == CAN_STOP_YES && stale_rule_is_in_force(facts) && may_run_alone)
         SAY(advice->text, " %s will be stale, and get no vote until it has rejoined.", node->name);
 }
 

@@ -188,12 +188,20 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
 
 bool check_clusters_split(const struct facts *facts, struct finding *f)
 {
-    struct words name = words_name(f->subject.name);
+    const struct cluster_facts *cluster = f->subject.cluster;
+    struct words name = words_name(f->subject.name), newer = served_outvoted(cluster);
 
     (void)facts;
     describe_cluster(f);
     SAY(f->what, "Cluster %s is split: some of its nodes reach this arbiter, but not each other.", name.text);
-    SAY(f->short_remedy, "Check the network between the nodes.");
+    if (newer.count > 0) {
+        stale_add_outvoted(served_winners(cluster), newer, f->evidence, sizeof(f->evidence));
+        SAY(f->short_remedy, "Run `quorate doctor` here before you fix the network.");
+        stale_add_how_to_move_vote(served_winners(cluster), newer, served_current(cluster).count > 0,
+                                   f->remedy.text, sizeof(f->remedy.text));
+    } else {
+        SAY(f->short_remedy, "Check the network between the nodes.");
+    }
     remedy_add(f,
                "Repair the network between the nodes of %s. To see which link is down, run `corosync-cfgtool "
                "-s` on one of them.",

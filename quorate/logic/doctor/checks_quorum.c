@@ -12,6 +12,7 @@
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"
 
 static bool has_device(const struct node_facts *node)
@@ -289,6 +290,22 @@ static void say_how_to_end_wait(const struct facts *facts, struct finding *f)
     say_way_out(facts, f);
 }
 
+/* Adds advice for a side that has lost the vote to nodes which have missed its writes. */
+static void say_winners_are_stale(const struct facts *facts, struct finding *f)
+{
+    struct words winners = words_field(&facts->core, facts->device.cause.line, "winners");
+
+    remedy_add(
+        f, "The arbiter's vote went to %s, so look for the services there. Do not force quorum on this node.",
+        winners.text);
+    if (facts_count_votes(&facts->core, facts_is_member) + facts->core.device_votes >= facts->core.quorum)
+        stale_add_how_to_move_vote(winners, vote_outvoted(facts), stale_rule_is_in_force(facts),
+                                   f->remedy.text, sizeof(f->remedy.text));
+    else
+        remedy_add(f, "Save this node's data.");
+    remedy_add(f, "Then fix the network between the nodes.");
+}
+
 static void say_what_refusal_means(const struct facts *facts, uint32_t lacking, struct finding *f)
 {
     bool holders[FACTS_NODES_MAX];
@@ -301,6 +318,8 @@ static void say_what_refusal_means(const struct facts *facts, uint32_t lacking, 
                    " is not in the node list, but talks to the arbiter. If it was removed from the cluster, "
                    "run `systemctl disable --now corosync-qdevice corosync` there.",
                    unlisted);
+    } else if (vote_outvoted(facts).count > 0) {
+        say_winners_are_stale(facts, f);
     } else if (vote_went_elsewhere(facts, holders)) {
         names = words_chosen(&facts->core, holders, "and");
         remedy_add(f,
@@ -376,7 +395,9 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
     }
     if (!f->is_outage) {
         vote_describe(facts, f->short_what, sizeof(f->short_what));
-        SAY(f->short_remedy, "Fix the network between the nodes.");
+        SAY(f->short_remedy, "%s",
+            vote_outvoted(facts).count > 0 ? "Run `quorate doctor` here before you fix the network."
+                                           : "Fix the network between the nodes.");
         return;
     }
     if (is_planned)

@@ -119,25 +119,34 @@ bool check_may_be_stale(const struct facts *facts, struct finding *f)
     return true;
 }
 
+static void say_what_stale_rule_needs(struct finding *f)
+{
+    remedy_add(f, "The rule needs Quorate's arbiter, its device on every node, TLS, and writable "
+                  "disks. All nodes must be connected to the arbiter together once.");
+}
+
 bool check_stale_wait_inactive(const struct facts *facts, struct finding *f)
 {
-    if (stale_rule_blocker(facts) == NULL)
+    if (!facts_conf_stale_waits(&facts->core.running) || stale_rule_blocker(facts) == NULL)
         return false;
     SAY(f->title, "stale_node: wait is not in force");
     SAY(f->what, "stale_node: wait is not in force, because %s.", stale_rule_blocker(facts));
-    remedy_add(f, "All nodes need the setting, and must be connected to the arbiter together once. They also "
-                  "need an extended lease: `corosync-qnetd-tool -l -v` on the arbiter says what that lacks.");
+    say_what_stale_rule_needs(f);
+    remedy_add(f, "Give all nodes the same setting.");
     return true;
 }
 
-/* Advises "stale_node: wait", unless the administrator has set the key explicitly, even to "vote". */
+/* Without the key, the rule follows the data by itself. So this is about what keeps it from doing so. */
 bool check_stale_wait_advised(const struct facts *facts, struct finding *f)
 {
-    if (!facts->services.has_promotable || !stale_rule_may_matter(facts) || !facts->device.arbiter_is_ours ||
-        facts->core.running.value[CONF_DEVICE_STALE_NODE][0] != '\0')
+    if (facts_conf_stale_waits(&facts->core.running) || stale_rule_blocker(facts) == NULL)
         return false;
-    SAY(f->what, "A node that has missed writes can get the vote and be promoted, which loses those writes.");
-    remedy_add(f, "Run `quorate set stale_node wait` on every node. It explains the price.");
+    SAY(f->what, "A node that has missed writes can get the vote, which loses those writes.");
+    SAY(f->evidence, "The rule for stale nodes is not in force, because %s.", stale_rule_blocker(facts));
+    say_what_stale_rule_needs(f);
+    if (facts->device.is_ours && facts->device.arbiter_is_ours && !facts_tls_is_off(facts))
+        remedy_add(
+            f, "If another node's services probe fails, run `quorate set stale_node wait` on every node.");
     return true;
 }
 

@@ -173,18 +173,21 @@ static void locate_with_quorum(const struct facts *facts, bool will_follow_up, s
     }
 }
 
-/* A refused node says only where services cannot run: the winners may still be waiting for their vote. */
+/*
+ * A refused node says only where services cannot run: the winners may still be waiting for their vote. It
+ * names all winners, because a majority is quorate even on the nodes that do not reach the arbiter.
+ */
 static struct words locate_services(const struct facts *facts, bool will_follow_up)
 {
-    bool holders[FACTS_NODES_MAX];
     struct words line = {0};
 
     if (!facts->core.counts_votes)
         SAY(line.text, "This node cannot see where the services run.");
     else if (facts->core.quorate)
         locate_with_quorum(facts, will_follow_up, &line);
-    else if (vote_went_elsewhere(facts, holders))
-        SAY(line.text, "Services can run only on %s.", words_chosen(&facts->core, holders, "and").text);
+    else if (vote_went_elsewhere(facts, (bool[FACTS_NODES_MAX]){false}))
+        SAY(line.text, "Services can run only on %s.",
+            words_field(&facts->core, facts->device.cause.line, "winners").text);
     else
         services_without_quorum(facts, line.text, sizeof(line.text));
     return line;

@@ -129,7 +129,8 @@ static unsigned questions_about_device(const struct facts *facts, struct failure
     const struct device_facts *device = &facts->device;
     const struct device_rules rules = facts_device_rules(facts);
     bool rides_out = device->votes_yes && !device->connected && !votes_without_arbiter(device);
-    bool may_keep = upstream_keeps_vote(facts, &rules) && !device->has_agreement;
+    bool all_are_ours = device->has_agreement || (device->connected && stale_rule_is_in_force(facts));
+    bool may_keep = upstream_keeps_vote(facts, &rules) && !all_are_ours;
     unsigned open = 0;
 
     if (rides_out || may_keep)
@@ -236,6 +237,9 @@ static bool reports(const struct trial *trial, const struct node_facts *node)
         return assumes(trial, ASSUME_ARBITER_GRANTS) && node->has_device;
     if (is_own(facts, node) && device->state == SOURCE_SILENT)
         return node->has_device_vote && !assumes(trial, ASSUME_DEVICE_HANGS);
+    /* A vote may be left over, but our arbiter's list of the connected nodes is not. */
+    if (device->connected && fields_has_id(device->presence, "connected", node->id))
+        return node->has_device_vote;
     if (!is_own(facts, node) || device->state != SOURCE_ANSWERS)
         return node->has_device_vote && !assumes(trial, ASSUME_VOTES_LEFT_OVER);
     /* With lms and wait_for_all, an upstream device says "Connected" even if the arbiter is silent. */

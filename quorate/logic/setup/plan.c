@@ -96,23 +96,25 @@ bool plan_changes_config(const struct facts *facts, const struct config_file_fac
 
 /* ---- the default of stale_node ---- */
 
-enum q_err plan_choose_stale_node(const struct facts *facts, struct conf_request *request,
-                                  struct q_failure *why)
+/*
+ * Without the key, the rule for stale nodes begins only when the probe has answered on every node. If the
+ * probe fails, replicated data would be left unprotected, so the administrator has to decide.
+ */
+enum q_err plan_check_stale_node(const struct facts *facts, const struct conf_request *request,
+                                 struct q_failure *why)
 {
     const struct config_file_facts *file = &facts->file;
     /* join writes stale_node only when it adds an arbiter, and keeps a value that the file has. */
     bool is_settled =
         file->value[CONF_DEVICE_HOST][0] != '\0' || file->value[CONF_DEVICE_STALE_NODE][0] != '\0';
 
-    if (request->stale_node != NULL || !stale_rule_may_matter(facts))
+    if (request->stale_node != NULL || is_settled || !facts_services_are_unknown(facts) ||
+        stale_data_is_replicated(facts))
         return Q_OK;
-    if (facts_services_are_unknown(facts) && !is_settled)
-        return q_fail(why, Q_ERR_INVALID,
-                      "%s So it is unknown whether the cluster has replicated data, and nothing was changed. "
-                      "On every node, add --stale-node=wait if it has, or else --stale-node=vote.",
-                      facts->services.problem);
-    request->stale_node = "wait";
-    return Q_OK;
+    return q_fail(why, Q_ERR_INVALID,
+                  "%s So it is unknown whether the cluster has replicated data, and nothing was changed. "
+                  "On every node, add --stale-node=wait if it has, or else --stale-node=vote.",
+                  facts->services.problem);
 }
 
 /* ---- the facts afterwards ---- */
@@ -443,27 +445,28 @@ static void show_unknown_services(const struct facts *facts, struct q_buf *out)
 
 static void add_stale_rule(const struct facts *after, enum conf_action action, char *text, size_t size)
 {
-    const char *setting = after->file.value[CONF_DEVICE_STALE_NODE];
+    bool is_default = action == CONF_JOIN && after->file.value[CONF_DEVICE_STALE_NODE][0] == '\0';
+    bool waits = stale_rule_is_wanted(after) && stale_rule_blocker(after) == NULL;
     char rule[FACTS_WHY_SIZE] = "";
 
-    if (stale_rule_blocker(after) != NULL) /* a warning follows */
+    if (!after->device.connected)
         return;
     stale_add_rule(after, rule, sizeof(rule));
-    if (facts_conf_stale_waits(&after->file) && facts_count_configured(&after->core) > 2)
+    if (waits && facts_count_configured(&after->core) > 2)
         words_continue(
             rule, sizeof(rule),
-            "The price of stale_node: wait is that one of the nodes which had quorum last has to start "
-            "again. If all of those are dead, the others need `quorate confirm-off`.");
-    else if (facts_conf_stale_waits(&after->file))
+            "The price is that one of the nodes which had quorum last has to start again. If all of "
+            "those are dead, the others need `quorate confirm-off`.");
+    else if (waits)
         words_continue(rule, sizeof(rule),
-                       "The price of stale_node: wait is that the node which stopped last has to start "
-                       "again. If it is dead, the others need `quorate confirm-off`.");
-    else if (setting[0] == '\0' && action == CONF_JOIN && after->proxmox.is_here &&
-             node_votes(&after->core) % 2 == 0)
-        SAY(rule, "A node that was off and starts alone can undo changes in " PROXMOX
-                  ". With --stale-node=wait it gets no vote, and its guests do not start.");
-    if (action == CONF_JOIN && facts_conf_stale_waits(&after->file) && after->services.has_promotable)
+                       "The price is that the node which stopped last has to start again. If it is dead, the "
+                       "other one needs `quorate confirm-off`.");
+    if (waits && is_default && after->services.has_promotable)
         SAY(rule, " If the promotable resource holds no data, as with conntrackd, add `--stale-node=vote`.");
+    else if (is_default && !stale_rule_is_wanted(after))
+        SAY(rule,
+            "A node that was off can get the vote, until Pacemaker has a promotable resource. For other "
+            "replicated data, add `--stale-node=wait`.");
     if (rule[0] != '\0')
         words_add(text, size, "\n%s", rule);
 }

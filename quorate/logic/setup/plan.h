@@ -27,11 +27,11 @@ enum q_err plan_make(const struct facts *facts, enum conf_action action, const s
                      struct plan *plan, struct q_buf *out, struct q_failure *why);
 
 /*
- * Sets request->stale_node for a join, unless the user has: it becomes "wait" if that protects a promotable
- * resource. Fails with Q_ERR_INVALID if the choice depends on a resource manager that has not answered.
+ * Fails with Q_ERR_INVALID if a join leaves stale_node to the data, but the resource manager has not said
+ * whether any is replicated.
  */
-enum q_err plan_choose_stale_node(const struct facts *facts, struct conf_request *request,
-                                  struct q_failure *why);
+enum q_err plan_check_stale_node(const struct facts *facts, const struct conf_request *request,
+                                 struct q_failure *why);
 
 /* Returns whether this node would lose quorum if its device stopped. */
 bool plan_needs_vote(const struct core_facts *core);

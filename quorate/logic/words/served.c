@@ -171,6 +171,26 @@ struct words served_current(const struct cluster_facts *cluster)
     return name_field(cluster, cluster->cause.line, "current");
 }
 
+struct words served_outvoted(const struct cluster_facts *cluster)
+{
+    struct word_list list = {0};
+
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        const struct served_node *node = &cluster->nodes[i];
+
+        if (cluster->voting > 0 && is_refused(node) &&
+            fields_has_id(cluster->cause.line, "losers", node->id) &&
+            fields_has_id(cluster->cause.line, "newer", node->id))
+            words_list_add(&list, served_name(cluster, node->id).text);
+    }
+    return words_list(&list, "and");
+}
+
+struct words served_winners(const struct cluster_facts *cluster)
+{
+    return name_field(cluster, cluster->cause.line, "winners");
+}
+
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size)
 {
     struct words voting = name_nodes(cluster, is_voting), refused = name_nodes(cluster, is_refused);
@@ -249,9 +269,11 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
         add_wait(cause, text, size);
     } else if (cluster->state == CLUSTER_SPLIT && fields_find(cause->line, "losers") != NULL &&
                cluster->voting < cluster->connected) {
-        struct words winners = name_field(cluster, cause->line, "winners");
+        struct words winners = served_winners(cluster);
 
         vote_add_winners(cause->rule, winners.text, winners.count, text, size);
+        if (served_outvoted(cluster).count > 0)
+            stale_add_outvoted(winners, served_outvoted(cluster), text, size);
     } else if (cause->rule == RULE_NO_HALF || cause->rule == RULE_DISPUTED) {
         vote_add_winners(cause->rule, "", 0, text, size);
     }

@@ -28,6 +28,12 @@ struct words served_voting(const struct cluster_facts *cluster);
 /* Returns the names of the nodes that had quorum last. The list is empty unless other nodes are stale. */
 struct words served_current(const struct cluster_facts *cluster);
 
+/* Returns the names of the nodes that the arbiter has voted for. */
+struct words served_winners(const struct cluster_facts *cluster);
+
+/* Returns the names of the refused nodes whose writes the winners may have missed. */
+struct words served_outvoted(const struct cluster_facts *cluster);
+
 /* Returns the node that the arbiter heard from last, or NULL if the cluster has no nodes. */
 const struct served_node *served_last_heard(const struct cluster_facts *cluster);
 

@@ -3,9 +3,19 @@
 
 #include <string.h>
 
-static bool says_wait(const struct facts *facts)
+static bool is_set(const struct facts *facts)
 {
-    return facts_conf_stale_waits(&facts->core.running);
+    return facts->core.running.value[CONF_DEVICE_STALE_NODE][0] != '\0';
+}
+
+bool stale_data_is_replicated(const struct facts *facts)
+{
+    return services_data(&facts->services) == SERVICES_DATA_REPLICATED || facts->proxmox.is_here;
+}
+
+bool stale_rule_is_wanted(const struct facts *facts)
+{
+    return is_set(facts) ? facts_conf_stale_waits(&facts->core.running) : stale_data_is_replicated(facts);
 }
 
 bool stale_rule_is_in_force(const struct facts *facts)
@@ -26,36 +36,28 @@ bool stale_is_node(const struct facts *facts, uint32_t id)
            !fields_has_id(facts->device.presence, "current", id);
 }
 
-static bool has_halves(const struct facts *facts)
-{
-    return wire_has_halves(facts_device_rules(facts).algorithm, facts_count_configured(&facts->core));
-}
-
 bool stale_may_have_promotable(const struct facts *facts)
 {
     return facts->services.has_promotable || (facts_services_are_unknown(facts) && !facts->proxmox.is_here);
 }
 
-bool stale_rule_may_matter(const struct facts *facts)
+/* Returns whether the rule is in force or, for a planned change, is expected to be. */
+static bool applies(const struct facts *facts)
 {
-    return stale_may_have_promotable(facts) && has_halves(facts);
+    return facts->device.is_planned ? stale_rule_is_wanted(facts) : stale_rule_is_in_force(facts);
 }
 
 const char *stale_rule_blocker(const struct facts *facts)
 {
-    if (!says_wait(facts) || !facts->device.connected ||
+    if (!stale_rule_is_wanted(facts) || !facts->device.connected ||
         (stale_rule_is_in_force(facts) && !facts->device.is_planned))
         return NULL;
     if (!facts->device.is_ours)
         return "this node's device is upstream's";
     if (!facts->device.arbiter_is_ours)
         return "the arbiter is upstream's";
-    if (!has_halves(facts))
-        return "it needs two nodes, or ffsplit with an even number";
     if (facts_tls_is_off(facts))
         return "TLS is off";
-    if (facts_conf_without_arbiter_s(&facts->core.running) == 0)
-        return "without_arbiter is 0";
     /* The arbiter has not yet said whether the rule is in force. */
     if (facts->device.is_planned || facts->device.presence[0] == '\0')
         return NULL;
@@ -65,17 +67,46 @@ const char *stale_rule_blocker(const struct facts *facts)
 void stale_add_rule(const struct facts *facts, char *text, size_t size)
 {
     struct words current = words_any_in_field(&facts->core, facts->device.presence, "current");
+    bool may_matter = stale_data_is_replicated(facts) || stale_may_have_promotable(facts);
     char rule[FACTS_WHY_SIZE] = "";
 
-    if (!facts->device.connected || stale_rule_blocker(facts) != NULL)
+    if (!facts->device.connected || (stale_rule_blocker(facts) != NULL && is_set(facts)))
         return;
-    if (says_wait(facts) && current.count > 0)
+    if (stale_rule_blocker(facts) != NULL)
+        SAY(rule, "A node that has missed writes can get the vote, because %s.", stale_rule_blocker(facts));
+    else if (applies(facts) && current.count > 0)
         SAY(rule, "Other nodes get no vote until they have rejoined %s.", current.text);
-    else if (says_wait(facts))
+    else if (applies(facts))
         SAY(rule, "A node that has missed writes gets no vote until it has rejoined.");
-    else if (stale_rule_may_matter(facts))
-        SAY(rule, "A node that has missed writes can get the vote, because stale_node is not set to wait.");
+    else if (is_set(facts) && !stale_rule_is_wanted(facts) && may_matter)
+        SAY(rule, "A node that has missed writes can get the vote, because stale_node is set to vote.");
     words_continue(text, size, rule);
+}
+
+void stale_add_outvoted(struct words winners, struct words newer, char *text, size_t size)
+{
+    struct words sentence = {0};
+
+    SAY(sentence.text, "%s may be stale: %s had quorum before, and may have newer data.", winners.text,
+        newer.text);
+    words_continue(text, size, sentence.text);
+}
+
+/* Under "wait", the side that has lost is stale by now too, so the winners' exit alone moves no vote. */
+void stale_add_how_to_move_vote(struct words winners, struct words newer, bool waits, char *text, size_t size)
+{
+    struct words steps = {0};
+
+    if (waits)
+        SAY(steps.text,
+            "To go on with the data of %s, shut %s down, and then run `quorate confirm-off NODE` on a node "
+            "that "
+            "waits.",
+            newer.text, winners.text);
+    else
+        SAY(steps.text, "To move the vote to %s, shut %s down.", newer.text, winners.text);
+    SAY(steps.text, " Before the sides meet again, save the data of both.");
+    words_continue(text, size, steps.text);
 }
 
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size)
@@ -173,7 +204,7 @@ void stale_add_loss(const struct facts *facts, char *text, size_t size)
                 words_time(since_s).minute);
         SAY(loss, " The arbiter knows only who had quorum. If no service ran there, as in standby, nothing "
                   "is lost.");
-    } else if (says_wait(facts) && !stale_rule_is_in_force(facts)) {
+    } else if (stale_rule_is_wanted(facts) && !stale_rule_is_in_force(facts)) {
         SAY(loss, "It is unknown whether other nodes have run without this one. If they have, their writes "
                   "may be lost.");
     }

@@ -9,6 +9,12 @@
 
 #include "quorate/logic/words/words.h"
 
+/* Returns whether each node is known to have its own copy of some data. */
+bool stale_data_is_replicated(const struct facts *facts);
+
+/* Returns whether this node asks that stale nodes wait: by stale_node or, if that is not set, by its data. */
+bool stale_rule_is_wanted(const struct facts *facts);
+
 /* Returns whether the arbiter has told the local device that `stale_node: wait` is in force. */
 bool stale_rule_is_in_force(const struct facts *facts);
 
@@ -21,16 +27,18 @@ bool stale_is_node(const struct facts *facts, uint32_t id);
 /* Returns whether Pacemaker has a promotable resource, or does not answer and so may have one. */
 bool stale_may_have_promotable(const struct facts *facts);
 
-/* Returns whether the cluster may have a replicated service that `stale_node: wait` could protect. */
-bool stale_rule_may_matter(const struct facts *facts);
-
-/*
- * Returns a clause on why `stale_node: wait` is configured but not in force, or NULL if no reason is known.
- */
+/* Returns a clause on why the rule is wanted but not in force, or NULL if no reason is known. */
 const char *stale_rule_blocker(const struct facts *facts);
 
-/* Appends what happens to a stale node, if that matters here and stale_rule_blocker() returns NULL. */
+/* Appends what happens to a stale node, if that matters here and no warning says it already. */
 void stale_add_rule(const struct facts *facts, char *text, size_t size);
+
+/* Appends that the vote has gone to `winners`, although the refused nodes `newer` had quorum before them. */
+void stale_add_outvoted(struct words winners, struct words newer, char *text, size_t size);
+
+/* Appends how to move the vote from `winners` to `newer`. `waits` says whether the rule is in force. */
+void stale_add_how_to_move_vote(struct words winners, struct words newer, bool waits, char *text,
+                                size_t size);
 
 /*
  * Appends why the arbiter waits for the `current` nodes. If `fields` has the time since which they ran alone,

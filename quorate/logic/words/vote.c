@@ -67,6 +67,18 @@ bool vote_went_elsewhere(const struct facts *facts, bool holders[FACTS_NODES_MAX
     return memchr(holders, true, core->node_count) != NULL;
 }
 
+struct words vote_outvoted(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+    bool is_newer[FACTS_NODES_MAX] = {false};
+
+    if (vote_went_elsewhere(facts, (bool[FACTS_NODES_MAX]){false}))
+        for (uint32_t i = 0; i < core->node_count; i++)
+            is_newer[i] = core->nodes[i].is_member &&
+                          fields_has_id(facts->device.cause.line, "newer", core->nodes[i].id);
+    return words_chosen(core, is_newer, "and");
+}
+
 /*
  * The count may include nodes that are off: ffsplit counts every node in the node list of any connected
  * device.
@@ -346,6 +358,9 @@ void vote_describe(const struct facts *facts, char *text, size_t size)
     if (hides_current_nodes(&device->cause) && stale_is_node(facts, facts->core.own_id))
         stale_add_newer_data(device->presence, words_field(&facts->core, device->presence, "current"), text,
                              size);
+    if (vote_outvoted(facts).count > 0)
+        stale_add_outvoted(words_field(&facts->core, device->cause.line, "winners"), vote_outvoted(facts),
+                           text, size);
     if (device->state != SOURCE_ANSWERS || device->is_ours)
         return;
     if (device->votes_yes)

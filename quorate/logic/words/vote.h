@@ -10,6 +10,7 @@
 #include <stddef.h>
 
 #include "quorate/logic/facts/facts.h"
+#include "quorate/logic/words/words.h"
 
 /*
  * Writes a cause as sentences, such as "The cluster is split. The arbiter voted for n1, because it has the
@@ -46,6 +47,9 @@ bool vote_saw_split(const struct facts *facts);
  * `holders`, except for those that do not reach the arbiter, and so do not get the vote.
  */
 bool vote_went_elsewhere(const struct facts *facts, bool holders[FACTS_NODES_MAX]);
+
+/* Returns this ring's members whose writes the side that got the vote may have missed. */
+struct words vote_outvoted(const struct facts *facts);
 
 /* The nodes that the arbiter counted in a decision, but that are not in this node's node list. */
 struct unlisted {

@@ -5,7 +5,7 @@ quorate_arbiter: ""
 quorate_arbiter_address: "{{ quorate_arbiter }}"
 # The URL of the apt repository, unless the hosts have it already.
 quorate_repository: ""
-# wait or vote, as for `quorate set stale_node`. By default, `quorate join` chooses.
+# wait or vote, as for `quorate set stale_node`. By default, it follows the data.
 quorate_stale_node: ""
 # URLs for `quorate notify`. They are secrets.
 quorate_notify: []
