@@ -7,6 +7,7 @@ days under Pacemaker instead. See README.md.
 """
 
 import argparse
+import collections
 import functools
 import itertools
 import os
@@ -62,21 +63,23 @@ def run_round(scratch, seed):
         try:
             if is_day:
                 return truth.run(lab, scratch / "programs", seed)
-            return rounds.run(site.Site(lab, scratch / "programs"), seed)
+            return rounds.run(site.Site(lab, scratch / "programs"), seed), ()
         finally:
             (lab.scratch / "timeline").write_text(lab.report())
 
 
-def report(scratch, seed, job):
-    """Whether the round has passed."""
+def report(scratch, excuses, seed, job):
+    """Whether the round has passed. Adds its excuses to the counter."""
     changes = ["with Pacemaker"] if seed.startswith("day") else rounds.draw(seed)
     title = f"{seed} ({'; '.join(map(str, changes))}; {job.seconds:.0f} s)"
     try:
-        say(f"ok - {title} # {job.result()}")
+        words, excused = job.result()
     except Failure as failure:
         say(f"not ok - {title} # {str(failure).splitlines()[0]}")
         (scratch / f"{seed}.failure").write_text(str(failure))
         return False
+    say(f"ok - {title} # {words}")
+    excuses.update(excused)
     shutil.rmtree(scratch / seed)
     return True
 
@@ -92,18 +95,22 @@ def main():
     site.copy_programs(scratch / "programs")
     isolate.call(lambda: runner.prepare(scratch), _ROUND_S)
     say(f"The logs of failed rounds are kept in {scratch}")
-    play, tell = functools.partial(run_round, scratch), functools.partial(report, scratch)
+    excuses = collections.Counter()
+    play, tell = functools.partial(run_round, scratch), functools.partial(report, scratch, excuses)
     outcomes, lab_s = runner.run_rounds(seeds_of(arguments), play, tell, arguments.jobs, _ROUND_S)
     failed = [seed for seed, has_passed in outcomes.items() if not has_passed]
     say(
         f"{len(outcomes)} rounds in {(time.monotonic() - start) / 60:.1f} minutes; {lab_s / 60:.1f} minutes of lab time"
     )
+    flaws = truth.too_common(excuses, len(outcomes))
+    for flaw in flaws:
+        say(f"not ok - {flaw}")
     if failed:
         say(f"To replay: --rounds {' '.join(failed)}")
     else:
         shutil.rmtree(scratch)
-    say(f"{len(outcomes) - len(failed)} passed, {len(failed)} failed")
-    return 1 if failed else 0
+    say(f"{len(outcomes) - len(failed)} passed, {len(failed) + len(flaws)} failed")
+    return 1 if failed or flaws else 0
 
 
 if __name__ == "__main__":

@@ -29,7 +29,6 @@ say = functools.partial(print, flush=True)
 def play(scratch, seed):
     walk = plan.draw(int(seed))
     with runner.make_lab(scratch, seed, QUICK_START if walk.devices == "ours" else OUR_ARBITER) as lab:
-        lab.safety_demanded = False  # the judge looks for split brain, but only once things have settled
         try:
             record = Walk(lab, walk).play()
         finally:
@@ -78,12 +77,15 @@ def main():
     for what, count in sorted(totals.items()):
         say(f"{count:6} {what}")
     failed = [seed for seed, has_passed in outcomes.items() if not has_passed]
+    flaws = judge.review(totals, len(outcomes))
+    for flaw in flaws:
+        say(f"not ok - {flaw}")
     if failed:
         say(f"To replay: sudo make soak NAME=walks ROUNDS='{' '.join(failed)}'")
     else:
         shutil.rmtree(scratch)
-    say(f"{len(outcomes) - len(failed)} passed, {len(failed)} failed")
-    return 1 if failed else 0
+    say(f"{len(outcomes) - len(failed)} passed, {len(failed) + len(flaws)} failed")
+    return 1 if failed or flaws else 0
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@ import math
 
 import pytest
 
-from . import history, judge
+from . import history, judge, truth
 
 pytestmark = pytest.mark.quick
 
@@ -166,3 +166,8 @@ def test_an_urgent_message_needs_an_outage_or_a_lost_vote():
 def test_two_alerts_of_one_priority_for_one_step_are_a_flood():
     assert not list(judge.floods([0, 100], [_message(10), _message(20, "high"), _message(110)]))
     assert list(judge.floods([0, 100], [_message(10), _message(20)]))
+
+
+def test_an_excuse_must_be_rare():
+    assert truth.too_common({"rare": 2}, days=18) == []
+    assert len(truth.too_common({"rare": 2, "common": 12}, days=18)) == 1

@@ -15,6 +15,8 @@ _SLOW_CRASHES = ["db", "web"] + [None] * 12
 _EVENING_S = judge.CALM_S + 30
 _FAILOVER_S = 240
 """Enough for slow fencing, and for a slow stop, start and promotion."""
+_EXCUSED_DAYS_BY_CHANCE = 3
+_DAYS_PER_EXCUSE = 4
 
 
 def _play(day, chance):
@@ -145,7 +147,7 @@ def _take_at_its_word(day, chance):
 
 
 def run(lab, programs, seed):
-    """Raises `Failure`, or returns what has happened, in a few words."""
+    """Raises `Failure`, or returns what has happened, in a few words, and which excuses were made."""
     chance, (monitor_s, meta) = random.Random(seed), _draw_settings(seed)
     has_all_services = FIXED_DAYS.get(seed) is administration.run
     web_needs_db = chance.random() < 0.3 and not has_all_services
@@ -185,4 +187,15 @@ def run(lab, programs, seed):
     for host in lab.hosts:
         host.check_no_crash()
     excused = "".join(f"; excused: {name}" for name in record.excuses.elements())
-    return f"{summary}; {len(record.messages)} messages; {len(record.claims)} claims; tested: {tested}{excused}"
+    words = f"{summary}; {len(record.messages)} messages; {len(record.claims)} claims; tested: {tested}{excused}"
+    return words, set(record.excuses)
+
+
+def too_common(excuses, days):
+    """Names the excuses that were made on too many of the days. `excuses` counts the days for each."""
+    limit = _EXCUSED_DAYS_BY_CHANCE + days // _DAYS_PER_EXCUSE
+    return [
+        f'"{name}" was excused on {count} days; the limit is {limit}'
+        for name, count in excuses.items()
+        if count > limit
+    ]

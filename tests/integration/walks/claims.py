@@ -22,20 +22,21 @@ class Claim(typing.NamedTuple):
 
 
 _HOSTS = r"(?P<hosts>[Tt]he arbiter|(?:n|node )\d(?:(?:, | and | or )(?:n|node )\d)*)"
-_PHRASES = [
+PHRASES = [
     ("shut_down", rf"{_HOSTS}(?: of alpha)? (?:was|were) (?:shut down|stopped)"),
     ("crashed", rf"{_HOSTS} has crashed, or is cut off"),
-    ("crashed", rf"The arbiter has lost {_HOSTS}"),
     ("has_vote", rf"{_HOSTS} ha(?:s|ve) the (?:arbiter's )?vote(?=[.,])"),
     ("has_vote", rf"vote went to {_HOSTS}"),
     ("has_vote", rf"Services can run on {_HOSTS}"),
-    ("may_run", rf"{_HOSTS} may (?:still )?be running"),
-    ("may_run", r"missing nodes? may (?:have the vote|still be running)"),
+    ("only_on", rf"Services can run only on {_HOSTS}"),
+    ("may_run", rf"services may be running on {_HOSTS}"),
+    ("may_run", r"missing nodes may have the vote"),
     ("own_network", r"check its own network"),
 ]
 _QUOTE_THE_LOG = ("quorum_losses", "vote_losses", "reset")
 """These findings repeat events, which are judged as of their own time."""
-_CAUSES_OF_EVENTS = {"It crashed": "crashed", "did not decide": "undecided", "Both sides still": "split_off"}
+CAUSES_OF_EVENTS = {"It crashed": "crashed", "Both sides still": "split_off"}
+UNDECIDED = "The arbiter had not decided yet"
 
 
 def _time(text):
@@ -52,7 +53,7 @@ def _fields(cause):
 
 
 def _of_text(time, host, source, text):
-    for kind, phrase in _PHRASES:
+    for kind, phrase in PHRASES:
         for match in re.finditer(phrase, text):
             yield Claim(time, host, source, kind, _hosts(match.groupdict().get("hosts", "")), match[0])
 
@@ -71,9 +72,10 @@ def _of_event(host, event):
         yield Claim(time, host, "log", "shut_down", hosts, words)
     if event["name"] in ("node_left", "vote_lost"):
         yield from (
-            Claim(time, host, "log", kind, hosts, words) for key, kind in _CAUSES_OF_EVENTS.items() if key in cause
+            Claim(time, host, "log", kind, hosts, words) for key, kind in CAUSES_OF_EVENTS.items() if key in cause
         )
     if event["name"] == "vote_lost":
+        yield Claim(time, host, "log", "undecided", hosts, words, UNDECIDED in cause)
         yield from _of_text(time, host, "log", cause)
 
 
@@ -102,7 +104,12 @@ def of_status(time, host, status):
         if cluster["state"] == "shut_down":
             yield claim("shut_down", (node["node_id"] for node in cluster["nodes"]), "state: shut_down")
     if host == ARBITER:
+        nodes = [node for cluster in status["served_clusters"] or () for node in cluster["nodes"]]
+        yield claim("connected", (node["node_id"] for node in nodes if node["connected"]), "served_clusters[].nodes")
         return
+    yield claim(
+        "quorum", (), "cluster.quorate and arbiter.vote", (status["cluster"]["quorate"], status["arbiter"]["vote"])
+    )
     yield claim("has_vote", [host] if status["arbiter"]["vote"] else [], "arbiter.vote")
     yield claim("has_vote", _hosts(str(status["arbiter"]["vote_holders"])), "arbiter.vote_holders")
     for event in status["events"]:

@@ -2,19 +2,26 @@
 """Compares what the hosts have said with what was really done. Pure.
 
 A status is judged by the world as it has settled. A log entry or a message is judged as of its time: it must be true of
-some moment since things last settled. A rule returns True, False, or the name of an excuse, which is counted.
+some moment since things last settled. A rule returns True, False, the name of an excuse, or None if it does not
+apply. `review` then demands of a whole soak that every rule has applied, and that excuses are rare.
 """
 
 import collections
 import dataclasses
 import typing
 
+from . import outcomes
 from .plan import ARBITER, Plan, World, names
 
 _HELD_BACK_S = 10
 """A message may tell of what was so this much earlier."""
 _IN_FLIGHT_S = 3
 """How long a vote may take from the arbiter to votequorum's clients."""
+FULL_SOAK = 60
+"""So many walks must bring every rule to apply."""
+_IN_EVERY_WALK = ("one_side", "progress", "quorum", "connected", "has_vote", "reason")
+_EXCUSES_BY_CHANCE = 6
+_WALKS_PER_EXCUSE = 3
 
 
 class Look(typing.NamedTuple):
@@ -26,6 +33,8 @@ class Look(typing.NamedTuple):
     casting: frozenset
     current: frozenset = frozenset()
     """The nodes that the arbiter records as current, under "stale_node: wait"."""
+    awaited: int = 0
+    """The absent node for which the arbiter withholds its vote, if any."""
 
 
 @dataclasses.dataclass
@@ -50,8 +59,11 @@ class Record:
         held_s = _HELD_BACK_S if claim.source == "message" else 0
         return self.look_at(claim.time - held_s).time, claim.time
 
+    def worlds_between(self, start, end):
+        return _between(self.worlds, start, end)
+
     def worlds_of(self, claim):
-        return _between(self.worlds, *self.span(claim))
+        return self.worlds_between(*self.span(claim))
 
     def decisions(self):
         return [claim for claim in self.claims if (claim.kind, claim.source) == ("reason", "log")]
@@ -119,6 +131,8 @@ def _own_network(record, claim):
 
 def _has_vote(record, claim):
     start, end = record.span(claim)
+    if not claim.hosts:
+        return None
     if claim.source == "status":
         return claim.hosts <= record.look_at(claim.time).casting
     nodes = claim.hosts
@@ -131,9 +145,30 @@ def _has_vote(record, claim):
     return nodes == claim.hosts or "the arbiter has not yet noticed that a node is gone"
 
 
+def _only_on(record, claim):
+    start, end = record.span(claim)
+    others = record.beliefs.keys() - claim.hosts
+    moments = [
+        end,
+        *(since for node in others for since, _ in record.beliefs[node] if start < since <= end + _IN_FLIGHT_S),
+    ]
+    return any(not any(record.had_quorum(node, moment, moment) for node in others) for moment in moments)
+
+
+def _quorum(record, claim):
+    look = record.look_at(claim.time)
+    return claim.detail == (claim.host in look.quorate, claim.host in look.casting)
+
+
+def _connected(record, claim):
+    return claim.hosts == record.look_at(claim.time).world.reached_by(ARBITER)
+
+
 def _undecided(record, claim):
     """A node whom the arbiter has refused at that moment does not say that there was no decision."""
-    return not any(claim.host in one.detail[1] and abs(one.time - claim.time) < 1 for one in record.decisions())
+    if any(claim.host in one.detail[1] and abs(one.time - claim.time) < 1 for one in record.decisions()):
+        return not claim.detail
+    return None
 
 
 def _reason(record, claim):
@@ -180,7 +215,7 @@ def _advice(record, claim):
     look = record.look_at(claim.time)
     nodes = look.world.reached_by(claim.host)
     if not look.current or not nodes or nodes & (look.current | look.quorate):
-        return True
+        return None
     if not look.world.reaches(claim.host, ARBITER):
         return "a stale node cannot ask the arbiter who is current"
     return look.current in claim.detail or (look.casting in claim.detail and bool(look.casting))
@@ -207,29 +242,14 @@ _RULES = {
     "may_run": _may_run,
     "own_network": _own_network,
     "has_vote": _has_vote,
+    "only_on": _only_on,
+    "quorum": _quorum,
+    "connected": _connected,
     "undecided": _undecided,
     "reason": _reason,
     "advice": _advice,
     "forecast": _forecast,
 }
-
-
-def _holder_keeps_vote(record, index):
-    """Under lms, the vote stays among the nodes that had it last, if one of them has kept running and has its line."""
-    look = record.looks[index]
-    before = next((one for one in reversed(record.looks[:index]) if one.casting), None)
-    if record.plan.algorithm != "lms" or not before or ARBITER in look.world.off:
-        return None
-    worlds = _between(record.worlds, before.time, look.time)
-    if not any(
-        all(node not in world.off and node not in world.lineless for world in worlds) for node in before.casting
-    ):
-        return None
-    if look.casting & before.casting:
-        return True
-    if record.plan.devices == "upstream" and any(ARBITER in world.off for world in worlds):
-        return "upstream's device does not tell a rebooted arbiter that it had the vote"
-    return False
 
 
 def judge(record):
@@ -243,11 +263,20 @@ def judge(record):
             counts[kind if verdict is True else f"excused: {verdict}"] += 1
 
     for index, look in enumerate(record.looks):
-        sides = [side for side in look.world.sides() if side & look.quorate]
-        note("one_side", len(sides) <= 1, f"after step {index}, two sides have quorum: {names(look.quorate)}")
-        note("holder", _holder_keeps_vote(record, index), f"in step {index}, the vote went to {names(look.casting)}")
+        sentence = f"after step {index}, {names(look.quorate)} had quorum, and {names(look.casting)} the vote"
+        for kind, rule in outcomes.RULES.items():
+            note(kind, rule(record, index), sentence)
     for claim in sorted(record.claims, key=lambda claim: claim[:4]):
         step = sum(look.time < claim.time for look in record.looks)
         sentence = f"in step {step}, the {claim.source} of {names([claim.host])} about {names(claim.hosts)}"
         note(claim.kind, _RULES[claim.kind](record, claim), f"{sentence}: {claim.words}")
     return list(dict.fromkeys(wrong)), counts
+
+
+def review(counts, walks):
+    """Returns what is wrong with a soak of this many walks, whose `counts` come from `judge`."""
+    demanded = [*_RULES, *outcomes.RULES] if walks >= FULL_SOAK else _IN_EVERY_WALK
+    limit = _EXCUSES_BY_CHANCE + walks // _WALKS_PER_EXCUSE
+    wrong = [f'the rule "{kind}" has never applied' for kind in demanded if not counts[kind]]
+    excuses = {what: count for what, count in counts.items() if what.startswith("excused")}
+    return wrong + [f"{count} times {what}; the limit is {limit}" for what, count in excuses.items() if count > limit]

@@ -8,6 +8,8 @@ import typing
 ARBITER = 0
 """The arbiter's host. All other hosts are node IDs."""
 _STEPS = 6
+_SEEDS_PER_RETURN = 12
+"""In one of so many walks, the vote has to return to a larger ring. Chance alone might leave that rule untried."""
 
 
 def names(hosts):
@@ -92,6 +94,12 @@ class Plan(typing.NamedTuple):
         setup = "{} nodes, {}, devices: {}, stale_node: {}, tie_breaker: {}".format(*self)
         return "\n".join([setup, *(f"  {i}. {'; '.join(map(str, step))}" for i, step in enumerate(self.steps, 1))])
 
+    def needs_vote(self, side):
+        return len(side) < self.nodes if self.algorithm == "lms" else 2 * len(side) <= self.nodes
+
+    def can_use_vote(self, side):
+        return self.algorithm == "lms" or 2 * len(side) >= self.nodes
+
     def first_world(self):
         return World(dict.fromkeys(range(1, self.nodes + 1), 0))
 
@@ -103,6 +111,11 @@ def _in_turn(chance, verb, hosts):
 
 def _reboot_arbiter(chance):
     return [Act(chance.choice(("crash", "stop")), (ARBITER,)), Act("start", (ARBITER,), chance.choice((1, 15)))]
+
+
+def _majority_loses_line(nodes):
+    one, *others = nodes
+    return [[Act("split", (one,))], [Act("lose", tuple(others))], [Act("regain", tuple(others))]]
 
 
 def _opening(chance, nodes):
@@ -127,6 +140,7 @@ def _opening(chance, nodes):
             _in_turn(chance, "stop", order),
             _in_turn(chance, "start", others),
         ],
+        "the majority loses its line for a while": _majority_loses_line(order),
         "three sides": [[Act("split", half), Act("split", rest[:1])]],
         "the arbiter reboots in a split": [[Act("split", half)], _reboot_arbiter(chance)],
     }
@@ -165,11 +179,13 @@ def draw(seed):
     chance = random.Random(seed)
     nodes, algorithm = chance.choice([(4, "ffsplit"), (4, "ffsplit"), (6, "ffsplit"), (3, "lms"), (5, "lms")])
     devices = chance.choice(("ours", "ours", "ours", "upstream"))
-    can_wait = devices == "ours" and algorithm == "ffsplit"
-    stale_node = chance.choice(("wait", "wait", "vote")) if can_wait else "vote"
+    stale_node = chance.choice(("wait", "vote")) if devices == "ours" else "vote"
     plan = Plan(nodes, algorithm, devices, stale_node, chance.choice(("lowest", "lowest", "highest")), [])
     world = plan.first_world()
     opening = _opening(chance, list(world.lans))
+    if seed % _SEEDS_PER_RETURN == 0:
+        plan = plan._replace(algorithm="lms", stale_node="vote")
+        opening = _majority_loses_line(chance.sample(list(world.lans), nodes))
     while len(plan.steps) < _STEPS:
         plan.steps.append(opening.pop(0) if opening else _step(chance, world))
         for act in plan.steps[-1]:

@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Each rule of the judge catches a lie, and lets the truth pass."""
 
+import collections
 import datetime
+import re
 
 import pytest
 
+from build_info import SRC
 from lab.watch import Belief
 
 from . import claims, judge, plan
@@ -15,27 +18,35 @@ pytestmark = pytest.mark.quick
 _SPLIT, _STOP, _CRASH = Act("split", (1,)), Act("stop", (4,)), Act("crash", (4,))
 
 
-def _findings(acts, casting, said=(), algorithm="ffsplit", current=()):
-    """Four nodes do one act every 100 s. After each, the nodes in `casting` have the vote and quorum. Returns the kinds
-    of what the judge finds."""
-    walk = plan.Plan(4, algorithm, "ours", "wait", "lowest", [[act] for act in acts])
+def _judge(acts, casting, said=(), algorithm="ffsplit", current=None, awaited=0):
+    """Four nodes do one act every 100 s. After each, the nodes in `casting` have the vote and quorum. With `current`,
+    stale nodes wait, and those are the current ones while nobody has the vote."""
+    walk = plan.Plan(4, algorithm, "ours", "vote" if current is None else "wait", "lowest", [[act] for act in acts])
     record = judge.Record(walk, [(0, walk.first_world())], claims=set(said))
     for number, act in enumerate(acts, 1):
         record.worlds.append((100 * number, record.worlds[-1][1].after(act)))
     for (time, world), nodes in zip(record.worlds, map(frozenset, [range(1, 5), *casting]), strict=True):
-        record.looks.append(judge.Look(time + 50, world, nodes, nodes, frozenset(current)))
+        recorded = frozenset(() if current is None else nodes or current)
+        record.looks.append(judge.Look(time + 50, world, nodes, nodes, recorded, awaited))
         for node in world.lans:
             record.beliefs.setdefault(node, []).append((time, Belief(0, node in nodes, world.reached_by(node))))
             record.rings.setdefault(node, []).append((time, world.reached_by(node)))
-    return [kind for kind, _ in judge.judge(record)[0]]
+    return judge.judge(record)
+
+
+def _findings(*arguments, **options):
+    """Returns the kinds of what the judge finds."""
+    return list(dict(_judge(*arguments, **options)[0]))
 
 
 def _iso(time):
     return datetime.datetime.fromtimestamp(time, datetime.timezone.utc).isoformat()
 
 
-def _status(time, host, remedy="", vote=False, holders=None, events=(), what_if=()):
+def _status(time, host, remedy="", vote=False, holders=None, events=(), what_if=(), quorate=None):
+    """Unless `quorate` is given, this leaves out the claim about the node's own state."""
     status = {
+        "cluster": {"quorate": quorate},
         "headline": {"text": "", "cause": None},
         "findings": [{"name": "no_quorum", "what": "", "evidence": None, "remedy": remedy}],
         "arbiter": {"vote": vote, "vote_holders": holders},
@@ -43,7 +54,7 @@ def _status(time, host, remedy="", vote=False, holders=None, events=(), what_if=
         "events": events,
         "what_if": what_if,
     }
-    return list(claims.of_status(time, host, status))
+    return [one for one in claims.of_status(time, host, status) if one.kind != "quorum" or quorate is not None]
 
 
 def _message(time, title, host="n1"):
@@ -64,12 +75,18 @@ def _early_vote(node):
     return list(claims.of_waiting_arbiter(120, {"served_clusters": [cluster]}))
 
 
+def _arbiter_status(connected):
+    nodes = [{"node_id": node, "connected": True, "vote": True} for node in connected]
+    status = {"headline": {"text": "", "cause": None}, "findings": []}
+    return list(claims.of_status(150, ARBITER, status | {"served_clusters": [{"state": "", "nodes": nodes}]}))
+
+
 def _forecast(outcome, nodes):
     one = {"failure": "node", "node": "n4", "cut_off": None, "outcome": outcome, "quorate_nodes": nodes, "text": ""}
     return _status(50, 1, what_if=[one])
 
 
-_UNDECIDED = _event("vote_lost", "n1", "The arbiter did not decide before the vote's lease ended.")
+_UNDECIDED = _event("vote_lost", "n1", "The arbiter had not decided yet.")
 _BOTH_SIDES = "The network between the nodes had failed. Both sides still reached the arbiter."
 
 
@@ -91,7 +108,15 @@ _BOTH_SIDES = "The network between the nodes had failed. Both sides still reache
             _event("node_left", "n4", _BOTH_SIDES),
             _event("node_left", "n3", _BOTH_SIDES),
         ),
-        ("may_run", _STOP, _status(150, 1, "Start n4."), _status(150, 1, "n4 may still be running.")),
+        ("may_run", _STOP, _status(150, 1, "Start n4."), _status(150, 1, "The services may be running on n4.")),
+        (
+            "only_on",
+            _SPLIT,
+            _message(120, "Services can run only on n2, n3 and n4"),
+            _message(170, "Services can run only on n1"),
+        ),
+        ("quorum", _SPLIT, _status(150, 2, vote=True, quorate=True), _status(150, 2, quorate=False)),
+        ("connected", _STOP, _arbiter_status([1, 2, 3]), _arbiter_status([])),
         ("own_network", Act("stop", (ARBITER,)), [], _status(150, 1, "So check its own network first.")),
         ("undecided", _SPLIT, _UNDECIDED, _UNDECIDED + _decision(105, "rule=majority winners=2,3,4 losers=1")),
         ("forecast", _CRASH, _forecast("continues", ["n1", "n2", "n3"]), _forecast("continues", ["n1", "n2"])),
@@ -133,7 +158,67 @@ def test_a_stale_node_names_the_current_ones():
 
 
 def test_two_sides_never_have_quorum():
-    assert _findings([_SPLIT], [{1, 2, 3, 4}]) == ["one_side"]
+    assert "one_side" in _findings([_SPLIT], [{1, 2, 3, 4}])
+
+
+@pytest.mark.parametrize(
+    "act, algorithm, right, wrong, kind",
+    [
+        (_SPLIT, "ffsplit", {2, 3, 4}, (), "progress"),
+        (_SPLIT, "ffsplit", {2, 3, 4}, {1}, "progress"),
+        (Act("split", (1, 2)), "ffsplit", {3, 4}, (), "progress"),
+        (Act("split", (1, 2)), "ffsplit", {1, 2}, {1}, "progress"),
+        (Act("stop", (2, 3, 4)), "ffsplit", (), {1}, "progress"),
+        (Act("stop", (2, 3, 4)), "lms", {1}, (), "progress"),
+        (_SPLIT, "lms", {2, 3, 4}, {1}, "larger_part"),
+    ],
+)
+def test_the_right_side_must_have_quorum(act, algorithm, right, wrong, kind):
+    assert _findings([act], [right], algorithm=algorithm) == []
+    assert kind in _findings([act], [wrong], algorithm=algorithm)
+
+
+def test_a_half_may_wait_only_for_a_node_that_can_have_a_lease():
+    def findings(verb):
+        acts = [Act("stop", (1, 2)), Act(verb, (3, 4)), Act("start", (1, 2))]
+        return _findings(acts, [{3, 4}, (), ()], awaited=3)
+
+    assert (findings("crash"), findings("stop")) == ([], ["progress"])
+
+
+def test_a_stale_side_waits_and_a_current_one_does_not():
+    acts = [Act("stop", (1, 2, 3)), Act("stop", (4,))]
+    stale, current = [*acts, Act("start", (1, 2, 3))], [*acts, Act("start", (4,))]
+    assert _findings(stale, [{4}, (), ()], algorithm="lms", current=[4]) == []
+    assert _findings(stale, [{4}, (), {1, 2, 3}], algorithm="lms", current=[4]) == ["stale"]
+    assert _findings(current, [{4}, (), ()], algorithm="lms", current=[4]) == ["progress"]
+
+
+def test_under_lms_the_vote_returns_to_the_larger_ring():
+    acts = [_SPLIT, Act("lose", (2, 3, 4)), Act("regain", (2, 3, 4))]
+    assert _findings(acts, [{2, 3, 4}, {1}, {2, 3, 4}], algorithm="lms") == []
+    assert _findings(acts, [{2, 3, 4}, {1}, {1}], algorithm="lms") == ["vote_returns"]
+
+
+def test_a_status_that_says_nothing_passes_no_check():
+    assert _judge([_SPLIT], [{2, 3, 4}], _status(150, 1))[1] == _judge([_SPLIT], [{2, 3, 4}])[1]
+
+
+def test_a_soak_fails_if_a_rule_never_applies_or_an_excuse_is_common():
+    counts = collections.Counter(["one_side", "progress", "quorum", "connected", "has_vote", "reason"])
+    assert judge.review(counts, 1) == []
+    assert 'the rule "undecided" has never applied' in judge.review(counts, judge.FULL_SOAK)
+    assert len(judge.review(counts - collections.Counter(["quorum"]), 1)) == 1
+    assert len(judge.review(counts + collections.Counter({"excused: for ever": 100}), 1)) == 1
+
+
+@pytest.mark.parametrize(
+    "phrase", [*(phrase for _, phrase in claims.PHRASES), *claims.CAUSES_OF_EVENTS, claims.UNDECIDED]
+)
+def test_quorate_still_says_the_phrase(phrase):
+    """The cases have what the product prints now."""
+    printed = " ".join(word for path in (SRC / "tests/cases").glob("*.cases") for word in path.read_text().split())
+    assert re.search(phrase, printed)
 
 
 def test_under_lms_the_holder_keeps_the_vote():

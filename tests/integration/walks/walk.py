@@ -30,6 +30,8 @@ class Walk:
         self.cluster = lab.cluster(
             nodes=plan.nodes, algorithm=plan.algorithm, tie_breaker=plan.tie_breaker, net=net, real_time=False
         )
+        if plan.devices == "upstream":
+            lab.frozen_allowed_ms = self.cluster.disconnected_frozen_ms
         self.machines = {ARBITER: self.arbiter, **self.cluster.nodes}
         for machine in self.machines.values():
             lab.wires.plug(machine.host, _PHONE_NET, lab.wires.numbers[machine.host.name])
@@ -149,7 +151,8 @@ class Walk:
         (self.lab.scratch / f"after-{len(self.record.looks)}.json").write_text(json.dumps(statuses, indent=1))
         casting = frozenset(host for host, status in statuses.items() if host != ARBITER and claims.casts(status))
         current = frozenset(listing["current_nodes"] if listing.get("stale_node") == "wait" else ())
-        self.record.looks.append(judge.Look(now, self.world, frozenset(self.cluster.quorate()), casting, current))
+        quorate, awaited = frozenset(self.cluster.quorate()), listing.get("waits_for_node") or 0
+        self.record.looks.append(judge.Look(now, self.world, quorate, casting, current, awaited))
         self.lab.note(f"settled: the vote is cast by {names(casting)}")
         for host, status in statuses.items():
             self.record.claims.update(claims.of_status(now, host, status))
