@@ -3,8 +3,8 @@
 """What accidents cost a real PostgreSQL or Redis, with upstream's daemons and ours. Needs root and Q_BUILD.
 
 Prints a Markdown table of acknowledged rows lost and seconds without service, and fails if ours cost more than
-promised. Corosync is upstream's, and the timeouts are the defaults. Ours have "stale_node: wait", as after `quorate
-join`.
+promised. Corosync is upstream's, and the timeouts are the defaults. Ours have "stale_node: wait", except in the row
+that tests the default.
 """
 
 import argparse
@@ -396,6 +396,7 @@ class Row:
     in_flight: float = 0
     others: tuple = ()
     has_ping: bool = False
+    is_default: bool = False
     kind: type = Postgres
 
 
@@ -423,6 +424,7 @@ ROWS = {
         "returns",
         runs=3,
     ),
+    "default": Row("The same, without `stale_node`", standby_starts_alone, 2, "returns", is_default=True),
     "cold": Row("The same, but both start, with a broken link; the standby is n1", cold_start, 2, "returns"),
     "power": Row("The primary loses power", power_loss, 2, "returns", in_flight=1),
     "cut_off": Row("The primary, n2, loses its peer and its clients, but not the arbiter", cut_off, 2, "stops"),
@@ -505,10 +507,12 @@ ROWS = {
 def accident(lab, row, phase):
     """`phase`, from 0 to 1, is that of upstream's heartbeat, on which it depends whether a silence is noticed."""
     lab.arbiter(quiet=True).know_all()
-    net = {"stale_node": "wait"} if lab.device_flavour == "ours" else {}
+    net = {"stale_node": "wait"} if lab.device_flavour == "ours" and not row.is_default else {}
     cluster = lab.cluster(net=net, heuristics=PING if row.has_ping else {})
     start_s = time.monotonic()
     database = row.kind(cluster, row.primary, *row.others)
+    if row.is_default and is_ours(database):
+        wait_says(database.nodes[row.primary], "gets no vote until it has rejoined")
     database.wait((start_s + phase * HEARTBEAT_S - time.monotonic()) % HEARTBEAT_S)
     row.accident(database)
     database.wait(AFTERMATH_S)

@@ -6,6 +6,7 @@ import pytest
 from lab import pacemaker
 from lab.cluster import QUORATE_S
 from lab.programs import OUR_ARBITER, UPSTREAM_DEVICE
+from lab.services import wait_says
 from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE, ANY_NODES
@@ -93,7 +94,7 @@ def test_lms_switch_reboots__winner_keeps_the_vote_until_its_corosync_hangs(lab)
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_lms_arbiter_reboots_in_a_split__smaller_side_gets_the_vote_back(lab):
-    """The arbiter forgets who had the vote, and believes n1's device."""
+    """The arbiter forgets who had the vote, and goes by its record of the current nodes."""
     cluster = _let_losers_find_each_other(lab)
     lab.the_arbiter.power_off()
     cluster.wait_quorate([], not_quorate=[1, 2, 3])
@@ -130,3 +131,84 @@ def test_lms_upstream_holder_waits_for_all__vote_moves_to_the_larger_side(lab):
     cluster.heal_arbiter(2, 3)
     cluster.wait_votes({1: "NACK", 2: "ACK", 3: "ACK"})
     assert cluster.quorate() == []
+
+
+def _refuse_n3(lab):
+    lab.arbiter()
+    cluster = lab.cluster(algorithm="lms", nodes=3)
+    cluster.partition([1, 2], [3])
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    cluster.wait_votes({1: "ACK", 2: "ACK", 3: "NACK"})
+    return cluster
+
+
+def _wait_all_gone(lab):
+    wait_for("all grants to end", lambda: "alpha" not in lab.the_arbiter.tool("-l").out, QUORATE_S)
+
+
+def _check_vote_returns(cluster):
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    cluster.hold("the majority is back", [1, 2], _LONGER_THAN_ARRIVAL_S)
+
+
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_lms_majority_restarts_its_devices__gets_the_vote_back(lab):
+    """n3 has a dead network port. It gets the vote only while the others' devices are stopped."""
+    cluster = _refuse_n3(lab)
+    for i in (1, 2):
+        cluster.nodes[i].device.stop()
+    cluster.wait_quorate([3], not_quorate=[1, 2])
+    for i in (1, 2):
+        cluster.nodes[i].start_device()
+    _check_vote_returns(cluster)
+
+
+@pytest.mark.mixes(*ANY_NODES)
+def test_lms_all_lose_the_arbiter__majority_gets_the_vote_back(lab):
+    """The refused n3 reconnects first, after the arbiter has seen all nodes go."""
+    cluster = _refuse_n3(lab)
+    cluster.block_arbiter(1, 2, 3)
+    cluster.wait_quorate([], not_quorate=[1, 2, 3])
+    _wait_all_gone(lab)
+    cluster.heal_arbiter(3)
+    cluster.wait_quorate([3])
+    cluster.heal_arbiter(1, 2)
+    _check_vote_returns(cluster)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_lms_arbiter_line_goes_dark__stale_majority_gets_no_vote(lab):
+    """The holder's connection times out first. The others are silent too, and must not become current."""
+    cluster = _let_losers_find_each_other(lab)
+    cluster.block_arbiter(1)
+    cluster.hold("the holder's lease", [1], 1.5)
+    cluster.block_arbiter(2, 3)
+    _wait_all_gone(lab)
+    start = now_ns()
+    cluster.heal_arbiter(1, 2, 3)
+    cluster.wait_quorate([1], not_quorate=[2, 3])
+    cluster.hold("the line is back", [1], _LONGER_THAN_ARRIVAL_S)
+    cluster.check_not_quorate_since([2, 3], start)
+
+
+def test_lms_majority_reboots__is_told_that_the_winner_is_stale(lab):
+    """Rebooted nodes are another ring, so n3 keeps the vote. The advice then moves it."""
+    cluster = _refuse_n3(lab)
+    cluster.hold("the majority", [1, 2], _LONGER_THAN_ARRIVAL_S)
+    for i in (1, 2):
+        cluster.nodes[i].stop()
+    cluster.wait_quorate([3])
+    for i in (1, 2):
+        cluster.nodes[i].start()
+    for where in (cluster.nodes[1], lab.the_arbiter):
+        wait_says(where, "n3 may be stale", "shut n3 down")
+    cluster.nodes[3].stop()
+    cluster.wait_quorate([1, 2])
+
+
+def test_lms_with_wait_for_all__is_healthy(lab):
+    lab.arbiter()
+    cluster = lab.cluster(algorithm="lms", nodes=3, wait_for_all=True)
+    wait_says(cluster.nodes[1], "If any one node or the arbiter fails, the others keep quorum.")
+    wait_says(cluster.nodes[1], "Yes.", command="can-stop")

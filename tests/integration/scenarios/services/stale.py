@@ -9,7 +9,8 @@ import pytest
 
 from lab import admin, doctor, pacemaker
 from lab.group import Group
-from lab.our_device import split, status, wait_extended
+from lab.our_device import split, status, wait_agreed, wait_extended
+from lab.proxmox import Proxmox
 from lab.services import WAIT_S, set_probe, wait_says, wait_weight
 from lab.wait import now_ns, wait_for
 
@@ -46,8 +47,8 @@ def _stop_in_turn(cluster):
 
 @pytest.mark.ci
 def test_stale_standby_is_not_promoted(lab):
-    """join protects a promotable resource. The standby stops first and starts alone: it waits until n2 is confirmed
-    off."""
+    """A promotable resource is protected by default. The standby stops first and starts alone: it waits until n2 is
+    confirmed off."""
     site = admin.Site(lab)
     one, two = site.nodes
     manager = pacemaker.Pacemaker(site.cluster, 2, pacemaker.PROMOTABLE)
@@ -128,7 +129,7 @@ def test_stale_slow_probe__join_waits_for_it_or_asks(lab):
     assert site.states() == before
     set_probe(one, f"sleep 3; {answer}")
     for node in site.nodes:
-        admin.quorate(node, *joining, "--dry-run", says=["stale_node: wait"])
+        admin.quorate(node, *joining, "--dry-run", says=["gets no vote until it has rejoined"])
     site.join()
     _wait_presence(one, "stale_node=wait")
 
@@ -217,7 +218,100 @@ def test_stale_site_with_etcd__waits_until_a_current_node_joins(lab):
     cluster.wait_quorate([1, 2])
 
 
-# ---- without the setting ----
+# ---- without the setting, the rule follows the data ----
+
+_PROMOTABLE = """echo '{"weight": 1, "promotable": true}'"""
+
+
+def _set_probes(cluster, script):
+    for node in cluster.nodes.values():
+        doctor.own_etc(node)
+        set_probe(node, script)
+
+
+@pytest.mark.ci
+def test_stale_by_default__begins_with_the_database_and_outlasts_an_erased_configuration(lab):
+    """The database comes after the arbiter. The stale node then starts alone, and no longer knows of any database."""
+    lab.arbiter()
+    cluster = lab.cluster()
+    _set_probes(cluster, _PROMOTABLE)
+    (one,), (two,) = _stop_in_turn(cluster)
+    set_probe(one, """echo '{"weight": 1}'""")
+    one.start()
+    wait_weight(one, 1)
+    wait_says(one, "n2 had quorum last")
+    cluster.hold("a stale node", [], 6)
+    set_probe(two, """echo '{"weight": 1}'""")
+    two.start()
+    cluster.wait_all()
+    wait_for("the end of the rule", lambda: "Stale nodes" not in lab.the_arbiter.tool("-l", "-v").out, WAIT_S)
+
+
+def test_stale_on_proxmox__waits_without_a_replication_job(lab):
+    lab.arbiter()
+    cluster = lab.cluster(totem={"config_version": 7})
+    Proxmox(cluster)
+    (one,), _ = _stop_in_turn(cluster)
+    one.start()
+    wait_says(one, "n2 had quorum last")
+    cluster.hold("a stale node", [], 6)
+
+
+def test_stale_with_failing_probes__plain_cluster_does_not_wait(lab):
+    lab.arbiter()
+    cluster = lab.cluster(start=False)
+    one, two = cluster.nodes.values()
+    _set_probes(cluster, "exit 1")
+    cluster.start()
+    cluster.wait_all()
+    wait_agreed(cluster)
+    one.stop()
+    _run_alone(cluster, [two])
+    two.stop()
+    one.start()
+    cluster.wait_quorate([1])
+
+
+@pytest.mark.ci
+def test_stale_under_lms__first_of_three_that_stop_8_s_apart_waits(lab):
+    """n1 is 16 s behind the last node, although no ring has lasted for 10 s. confirm-off ends its wait."""
+    lab.arbiter()
+    cluster = lab.cluster(nodes=3, algorithm="lms")
+    one, two, three = cluster.nodes.values()
+    _set_probes(cluster, _PROMOTABLE)
+    _wait_presence(one, "stale_node=wait")
+    for node, rest in ((one, [2, 3]), (two, [3])):
+        node.stop()
+        cluster.wait_quorate(rest)
+        cluster.hold("the remaining nodes", rest, 8)
+    three.stop()
+    one.start()
+    wait_says(one, "n3 had quorum last")
+    cluster.hold("a stale node", [], 6)
+    admin.quorate(one, "confirm-off", "n2", "n3", "--yes", says=["may be lost", "This node has quorum"])
+
+
+def test_stale_pair_removes_the_holder__holder_loses_quorum(lab):
+    """n1 and n2 are stale, and take n3 out of their node list while it runs. They then need no vote."""
+    lab.arbiter()
+    cluster = lab.cluster(nodes=3, algorithm="lms", net=WAIT, tie_breaker="highest")
+    one, two, three = cluster.nodes.values()
+    _wait_presence(one, "stale_node=wait")
+    cluster.partition([1], [2], [3])
+    _wait_current([three])
+    one.stop()
+    two.stop()
+    cluster.partition([1, 2], [3])
+    cluster.config.nodes = 2
+    lab.safety_demanded = False  # until the arbiter has decided, which takes 8 s while the node lists differ
+    for node in (one, two):
+        cluster.write_config(node)
+        node.start()
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    cluster.hold("the pair", [1, 2], 6)
+
+
+# ---- without replicated data ----
 
 
 def _check_stale(cluster, restart_arbiter):
