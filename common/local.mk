@@ -35,6 +35,7 @@ libcommon_a_SOURCES = \
 	common/base/obstacle.c \
 	common/base/printable.c \
 	common/base/services_report.c \
+	common/base/shell_word.c \
 	common/base/text.c
 
 libshell_a_SOURCES = \
@@ -65,6 +66,7 @@ libshell_a_SOURCES = \
 	common/os/loop_timer.c \
 	common/os/options.c \
 	common/os/qb_listener.c \
+	common/os/script.c \
 	common/os/tcp.c \
 	common/os/terminal.c \
 	common/os/thread.c \

@@ -48,7 +48,7 @@ void rescue_add_command(const struct facts *facts, char *text, size_t size)
 
         if (!facts_is_missing(node) || (facts_runs_apart(facts, node) && arbiter_can_help(facts)))
             continue;
-        if (words_is_plain(node->name))
+        if (shell_is_plain(node->name))
             words_add(text, size, " %s", node->name);
         else
             words_add(text, size, " %" PRIu32, node->id);

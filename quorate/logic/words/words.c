@@ -189,16 +189,9 @@ struct words words_any_in_field(const struct core_facts *core, const char *field
     return words_list(&list, "or");
 }
 
-bool words_is_plain(const char *name)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/-";
-
-    return name[0] != '\0' && name[0] != '-' && name[strspn(name, plain)] == '\0';
-}
-
 struct words words_name(const char *name)
 {
-    const char *quote = words_is_plain(name) ? "" : "\"";
+    const char *quote = shell_is_plain(name) ? "" : "\"";
     struct words words = {0};
     size_t i;
 
@@ -210,20 +203,12 @@ struct words words_name(const char *name)
     return words;
 }
 
-/* The quoting uses no backslash, because printable_text() would double it in JSON. */
 struct words words_shell(const char *name)
 {
     struct words words = {0};
 
-    if (words_is_plain(name)) {
-        SAY(words.text, "%s", name);
-        return words;
-    }
-    SAY(words.text, name[0] == '-' ? "-- '" : "'");
-    for (; *name != '\0'; name++)
-        SAY(words.text, *name == '\'' ? "'\"%c\"'" : "%c", *name);
-    SAY(words.text, "'");
-    return strlen(words.text) < 2 * FACTS_TEXT_SIZE ? words : (struct words){.text = "NAME"};
+    SAY(words.text, "%s", shell_operand(name).text);
+    return words;
 }
 
 struct words words_link(const struct node_facts *node, int link)

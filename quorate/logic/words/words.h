@@ -10,6 +10,7 @@
 #include <stddef.h>
 
 #include "common/base/array.h"
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "quorate/logic/facts/facts.h"
 
@@ -71,19 +72,13 @@ struct words words_field(const struct core_facts *core, const char *fields, cons
 /* Lists the same nodes with "or". */
 struct words words_any_in_field(const struct core_facts *core, const char *fields, const char *key);
 
-/* Returns whether a name needs no quotes, neither in a sentence nor for a shell. */
-bool words_is_plain(const char *name);
-
 /*
  * Formats a name that came from another host for use in a sentence. Puts it in double quotes unless it is
  * plain, and truncates it if it is long.
  */
 struct words words_name(const char *name);
 
-/*
- * Quotes a name for use as the last argument of a shell command, unless it is plain. A name that looks like
- * an option is preceded by "-- ". A name that is too long is replaced by "NAME".
- */
+/* Returns shell_operand(name), to which more can be added. For an option's value, use shell_word(). */
 struct words words_shell(const char *name);
 
 #define WORDS_TITLE_MAX 80 /* bytes */

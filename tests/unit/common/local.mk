@@ -21,6 +21,8 @@ common_tests = \
 	tests/unit/common/test_printable \
 	tests/unit/common/test_probe_environment \
 	tests/unit/common/test_qb_listener \
+	tests/unit/common/test_script \
+	tests/unit/common/test_shell_word \
 	tests/unit/common/test_syslog_socket \
 	tests/unit/common/test_tcp \
 	tests/unit/common/test_text \
