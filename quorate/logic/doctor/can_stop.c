@@ -183,6 +183,44 @@ static bool may_be_awaited(const struct facts *facts, const struct node_facts *n
 }
 
 /*
+ * Names the missing nodes. In a rolling reboot, the previous node may not have rejoined yet, and the answer
+ * would otherwise read like that of a whole cluster. `node` is a member, or NULL for the arbiter.
+ */
+static void add_missing(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)
+{
+    const struct core_facts *core = &facts->core;
+    struct words missing = words_missing(core);
+    const char *is = missing.count == 1 ? "is" : "are";
+    const char *they_have = missing.count == 1 ? "it has" : "they have";
+
+    if (!core->quorate || missing.count == 0)
+        return;
+    if (advice->answer == CAN_STOP_NO)
+        SAY(advice->text, " %s %s missing: wait until %s rejoined, and ask again.", missing.text, is,
+            they_have);
+    else if (advice->answer == CAN_STOP_YES && node != NULL && core->device_votes > 0 &&
+             facts_count_votes(core, facts_is_member) - node->votes < core->quorum)
+        SAY(advice->text,
+            " But %s %s missing, so all then depends on the arbiter. If you can, wait until %s rejoined.",
+            missing.text, is, they_have);
+    else
+        SAY(advice->text, " %s %s missing.", missing.text, is);
+}
+
+/* Says in which order to start the cluster, should the `current` nodes be stopped in spite of our answer. */
+static void add_order_after_stop(const struct facts *facts, struct words current, struct stop_advice *advice)
+{
+    if (current.count == 0)
+        return;
+    SAY(advice->text,
+        " If you shut the whole cluster down, the next start must begin with %s, which had quorum "
+        "last. The others follow once the services have fully started.",
+        current.text);
+    if (stale_may_have_promotable(facts))
+        stale_add_order_exceptions(current, advice->text, sizeof(advice->text));
+}
+
+/*
  * Adds advice about stale nodes and the order in which to start the nodes. It warns that `node` will become
  * stale only in a pair and under lms, because elsewhere a single node gets no vote anyway.
  */
@@ -196,7 +234,7 @@ static void add_start_order(const struct facts *facts, const struct node_facts *
     if (!facts->core.quorate)
         return;
     if (advice->answer != CAN_STOP_YES && 2 * current.count <= facts_count_configured(&facts->core))
-        stale_add_start_order(current, stale_may_have_promotable(facts), advice->text, sizeof(advice->text));
+        add_order_after_stop(facts, current, advice);
     else if (advice->answer == CAN_STOP_YES && stale_rule_is_in_force(facts) && may_run_alone)
         SAY(advice->text, " %s will be stale, and get no vote until it has rejoined.", node->name);
 }
@@ -221,6 +259,8 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
             "To find out, run `quorate can-stop %s` on another node where it is installed.",
             words_shell(node->name).text);
     }
+    if (node == NULL || node->is_member)
+        add_missing(facts, node, advice);
     SAY(advice->quorum, "%s", strchr(advice->text, ' ') + 1);
     if (node != NULL && node->is_member) {
         consider_services(facts, node, advice);

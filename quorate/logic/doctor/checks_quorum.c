@@ -447,6 +447,12 @@ bool check_no_quorum(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* Returns whether the arbiter has heard from a missing node since it left the ring, so it has not crashed. */
+static bool is_cut_off(const struct facts *facts, const struct node_facts *node)
+{
+    return fields_has_id(facts->device.cause.line, "losers", node->id) || facts_runs_apart(facts, node);
+}
+
 bool check_node_missing(const struct facts *facts, struct finding *f)
 {
     const char *name = f->subject.name;
@@ -463,6 +469,10 @@ bool check_node_missing(const struct facts *facts, struct finding *f)
         SAY(f->title, "%s was shut down", name);
         SAY(f->what, "%s was shut down.", name);
         SAY(f->short_what, "The cluster runs without it.");
+    } else if (is_cut_off(facts, f->subject.node)) {
+        SAY(f->title, "%s is cut off", name);
+        SAY(f->what, "%s is missing.", name);
+        SAY(f->short_what, "The cluster is split.");
     } else {
         /* A node that corosync has never seen may have been shut down cleanly. */
         SAY(f->title, f->subject.node->is_unseen ? "%s is missing" : "%s has crashed, or is cut off", name);
@@ -481,13 +491,13 @@ bool check_node_missing(const struct facts *facts, struct finding *f)
             remedy_add(f, "Start it only when the network to this node works.");
         return true;
     }
-    if (fields_has_id(facts->device.cause.line, "losers", f->subject.node->id))
+    if (is_cut_off(facts, f->subject.node))
         SAY(f->short_remedy, "Check the network between the nodes.");
     else if (!facts_vote_is_forced(facts))
         SAY(f->short_remedy, "Check that %s is switched on and connected.", name);
     if (facts_vote_is_forced(facts))
         remedy_add(f, "Switch %s on only when the network to this node works.", name);
-    else if (fields_has_id(facts->device.cause.line, "losers", f->subject.node->id))
+    else if (is_cut_off(facts, f->subject.node))
         remedy_add(f,
                    "Fix the network between this node and %s, which the arbiter could still reach when the "
                    "cluster split. By default, corosync uses UDP port 5405.",
