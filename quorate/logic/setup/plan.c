@@ -263,6 +263,29 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
     return Q_OK;
 }
 
+/*
+ * Refuses to add an arbiter if Pacemaker trusts a reset by SBD whose timeouts would no longer fit. A cluster
+ * that has an arbiter already is no worse off, and may need the join as a repair.
+ */
+static enum q_err refuse_unsafe_sbd(const struct facts *facts, const struct plan *plan, struct q_failure *why)
+{
+    static const enum check_id checks[] = {CHECK_SBD_WATCHDOG, CHECK_SBD_FENCE_WAIT};
+
+    if (facts_device_is_configured(facts) || facts->services.fence_wait_s == 0)
+        return Q_OK;
+    for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
+        const struct finding *finding = findings_of_check(&plan->findings_after, checks[i], NULL);
+
+        if (finding != NULL && !finding->silenced)
+            return q_fail(
+                why, Q_ERR_INVALID,
+                "Pacemaker relies on SBD's watchdog, and with an arbiter these timeouts could let a "
+                "service run twice, or reset a healthy node. Nothing was changed. Set the timeouts "
+                "first, as in the guide \"Fence with SBD\".");
+    }
+    return Q_OK;
+}
+
 /* ---- warnings ---- */
 
 __attribute__((format(printf, 3, 4))) static void warn(struct plan *plan, struct q_buf *out,
@@ -496,7 +519,8 @@ enum q_err plan_make(const struct facts *facts, enum conf_action action, const s
         compare_findings(facts, plan, out);
         show_unknown_services(facts, out);
     }
-    if (plan->changes_config && action == CONF_JOIN)
-        show_ignored_quorum(plan, out);
-    return Q_OK;
+    if (!plan->changes_config || action != CONF_JOIN)
+        return Q_OK;
+    show_ignored_quorum(plan, out);
+    return refuse_unsafe_sbd(facts, plan, why);
 }
