@@ -108,6 +108,7 @@ void cib_describe_options(xmlDoc *cib, json_t *answer)
 
     (void)text_parse_choice(policy, policies, &index);
     answer_set(answer, "without_quorum", fences_itself ? "fence" : policies[index]);
+    json_object_set_new(answer, "quorum_ignored", json_boolean(strcasecmp(policy, "ignore") == 0));
     q_json_set_bool(&fencing, "enabled", fences);
     q_json_set_bool(&fencing, "device", has_device);
     q_json_set_integer(&fencing, "wait_s", watchdog_wait_s(options));

@@ -18,15 +18,14 @@
 #define RESOURCES "/cib/configuration/resources"
 #define CONSTRAINTS "/cib/configuration/constraints"
 #define PROMOTABLE_BUNDLES RESOURCES "/bundle[*/@promoted-max > 0 or */@masters > 0]"
-#define ENABLED "[not(ancestor-or-self::*/meta_attributes/nvpair[@name='target-role' and @value='Stopped'])]"
 /*
  * Matches real fence agents. fence_kdump only waits for a dump, and fence_heuristics_* guard other devices.
  */
 #define FENCE_AGENT                                                                                          \
     "@class='stonith' and @type!='fence_kdump' and not(starts-with(@type, 'fence_heuristics'))"
+/* Selects the configured fence devices. Only Pacemaker knows which are disabled: see state.fence_devices. */
 #define FENCE_DEVICES                                                                                        \
-    RESOURCES "//primitive[" FENCE_AGENT " or @template=" RESOURCES "/template[" FENCE_AGENT "]/"            \
-              "@id]" ENABLED
+    RESOURCES "//primitive[" FENCE_AGENT " or @template=" RESOURCES "/template[" FENCE_AGENT "]/@id]"
 
 /* Returns whether this is one of Pacemaker's words for "false", which SBD shares. */
 bool cib_is_false(const char *word);
@@ -46,7 +45,10 @@ const char *cib_option(const xmlNodeSet *options, const char *name);
 /* Returns whether diskless SBD can fence any node. */
 bool cib_has_watchdog_fencing(const xmlNodeSet *options);
 
-/* Sets the answer's members "without_quorum", "fencing" and "promotable". */
+/*
+ * Sets the answer's members "without_quorum", "quorum_ignored", "fencing" and "promotable". A disabled fence
+ * device counts as a device, until fencing_correct_device() has been called.
+ */
 void cib_describe_options(xmlDoc *cib, json_t *answer);
 
 #endif

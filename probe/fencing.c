@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <libxml/xpathInternals.h>
+
 #include "probe/answer.h"
 #include "probe/cib.h"
 #include "probe/forecast.h"
@@ -15,6 +17,31 @@
 #define FENCER_TIMEOUT_MS 30000
 #define PARAMETERS "instance_attributes/nvpair"
 #define HOST_LISTS PARAMETERS "[@name='pcmk_host_list' or @name='pcmk_host_map']"
+
+xmlNodeSet *fencing_list_devices(xmlDoc *cib, xmlDoc *status)
+{
+    xmlNodeSet *devices = xml_select(cib, FENCE_DEVICES);
+    xmlNodeSet *shown =
+        xml_select(status, "/*/resources//resource[starts-with(@resource_agent, 'stonith:')]");
+
+    for (int i = 0; i < shown->nodeNr; i++) {
+        if (resource_is_disabled(shown->nodeTab[i]))
+            xmlXPathNodeSetDel(devices, xml_find(devices, "id", resource_id(shown->nodeTab[i]).text));
+    }
+    xmlXPathFreeNodeSet(shown);
+    return devices;
+}
+
+static bool has_device(const struct state *state)
+{
+    return state->fence_devices->nodeNr > 0;
+}
+
+void fencing_correct_device(const struct state *state, json_t *answer)
+{
+    json_object_set_new(json_object_get(answer, "fencing"), "device",
+                        json_boolean(has_device(state) || cib_has_watchdog_fencing(state->options)));
+}
 
 static bool needs_device(const struct state *state)
 {
@@ -34,7 +61,7 @@ bool fencing_has_failed(const struct state *state, const xmlNode *node)
     failed = xml_has(xml_find(events, "target", xml_attribute(node, "name")), "status", "failed");
     xmlXPathFreeNodeSet(events);
     /* Without a fence device, Pacemaker does not even try to fence. That counts as a failure too. */
-    return failed || (needs_device(state) && !xml_exists(state->cib, FENCE_DEVICES));
+    return failed || (needs_device(state) && !has_device(state));
 }
 
 /*
@@ -58,37 +85,45 @@ static bool retries_in_vain(const xmlNode *history)
  */
 static void add_failed_devices(const struct state *state, json_t *issues)
 {
-    xmlNodeSet *devices;
-
     if (xml_find(state->summary, "stonith-enabled", "false") != NULL)
         return;
-    devices = xml_select(state->cib, FENCE_DEVICES);
     for (int i = 0; i < state->failures->nodeNr; i++) {
         const xmlNode *history = state->failures->nodeTab[i];
         struct name id = resource_id(history);
 
-        if (xml_find(devices, "id", id.text) != NULL &&
+        if (xml_find(state->fence_devices, "id", id.text) != NULL &&
             (history_is_over_threshold(history) || retries_in_vain(history)))
             issue_add(issues, id.text, "fence_device", xml_attribute(history->parent, "name"), false);
     }
-    xmlXPathFreeNodeSet(devices);
 }
 
 /* Returns whether the fencer may have to run an agent to learn which nodes a device can fence. */
 static bool has_dynamic_device(const struct state *state)
 {
-    return xml_exists(state->cib, FENCE_DEVICES "[@template or not(" HOST_LISTS ") or " PARAMETERS
-                                                "[@name='pcmk_host_check' and @value!='static-list']]");
+    bool found = false;
+
+    for (int i = 0; i < state->fence_devices->nodeNr && !found; i++) {
+        xmlNodeSet *dynamic = xml_select_from(state->fence_devices->nodeTab[i],
+                                              "self::*[@template or not(" HOST_LISTS ") or " PARAMETERS
+                                              "[@name='pcmk_host_check' and @value!='static-list']]");
+
+        found = dynamic->nodeNr > 0;
+        xmlXPathFreeNodeSet(dynamic);
+    }
+    return found;
 }
 
 static bool is_in_host_list(const struct state *state, const char *name)
 {
-    xmlNodeSet *lists = xml_select(state->cib, FENCE_DEVICES "/" HOST_LISTS);
     bool found = false;
 
-    for (int i = 0; i < lists->nodeNr; i++)
-        found |= list_has(xml_attribute(lists->nodeTab[i], "value"), name);
-    xmlXPathFreeNodeSet(lists);
+    for (int i = 0; i < state->fence_devices->nodeNr && !found; i++) {
+        xmlNodeSet *lists = xml_select_from(state->fence_devices->nodeTab[i], HOST_LISTS);
+
+        for (int k = 0; k < lists->nodeNr; k++)
+            found |= list_has(xml_attribute(lists->nodeTab[k], "value"), name);
+        xmlXPathFreeNodeSet(lists);
+    }
     return found;
 }
 
@@ -99,7 +134,7 @@ static bool lists_real_device(const struct state *state, xmlDoc *list)
     bool found = false;
 
     for (int i = 0; i < items->nodeNr; i++)
-        found |= xml_exists(state->cib, FENCE_DEVICES "[@id='%s']", (const char *)items->nodeTab[i]->content);
+        found |= xml_find(state->fence_devices, "id", (const char *)items->nodeTab[i]->content) != NULL;
     xmlXPathFreeNodeSet(items);
     return found;
 }
@@ -116,8 +151,7 @@ static bool ask_fencer(const struct state *state, json_t *issues)
     bool is_pair = !xml_exists(state->status, "/*/nodes/node[@type='member'][3]");
     const xmlNode *own = state_own_node(state);
 
-    if (own == NULL || getenv("CIB_file") != NULL || !needs_device(state) ||
-        !xml_exists(state->cib, FENCE_DEVICES))
+    if (own == NULL || getenv("CIB_file") != NULL || !needs_device(state) || !has_device(state))
         return true;
     for (int i = 0; i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
@@ -146,7 +180,7 @@ void fencing_add_issues(const struct state *state, json_t *answer)
     json_t *issues = json_object_get(answer, "issues");
 
     add_failed_devices(state, issues);
-    if (!needs_device(state) || !xml_exists(state->cib, FENCE_DEVICES))
+    if (!needs_device(state) || !has_device(state))
         return;
     if (has_dynamic_device(state)) {
         if (forecast_is_for("doctor") && !ask_fencer(state, issues))

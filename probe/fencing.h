@@ -8,6 +8,12 @@
 
 #include "probe/state.h"
 
+/* Returns a new set for state.fence_devices, from the CIB and crm_mon's output. */
+xmlNodeSet *fencing_list_devices(xmlDoc *cib, xmlDoc *status);
+
+/* Updates "device" in the answer's member "fencing", now that it is known which devices are disabled. */
+void fencing_correct_device(const struct state *state, json_t *answer);
+
 /*
  * Returns whether the node has to be fenced and fencing has failed. `state` must include the fencing history.
  */

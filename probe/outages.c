@@ -45,7 +45,7 @@ static enum role wanted_role(const struct state *state, const xmlNode *resource)
 {
     const char *target = xml_attribute(resource, "target_role");
 
-    if (strcasecmp(target, "Stopped") == 0 || xml_has(resource, "orphaned", "true") ||
+    if (resource_is_disabled(resource) || xml_has(resource, "orphaned", "true") ||
         xml_find(state->summary, "stop-all-resources", "true") != NULL)
         return is_blocked(resource) ? ROLE_STARTED : ROLE_STOPPED;
     if (strcasecmp(target, "Unpromoted") == 0 || strcasecmp(target, "Slave") == 0 ||

@@ -27,7 +27,7 @@
 #include "probe/xml.h"
 
 #define CIB_DIRECTORY Q_STATEDIR "/pacemaker/cib"
-#define ENABLED_SERVICES RESOURCES "//primitive[not(@class='stonith')]" ENABLED
+#define CIB_PATH CIB_DIRECTORY "/cib.xml"
 #define CONTROLLER_TIMEOUT_MS 3000
 #define EXIT_NOT_CONNECTED 102
 
@@ -127,8 +127,8 @@ static xmlHashTable *index_failures(const xmlNodeSet *histories)
 
 static void state_fini(struct state *state)
 {
-    xmlNodeSet *sets[] = {state->options,  state->summary, state->nodes,
-                          state->failures, state->places,  state->resources};
+    xmlNodeSet *sets[] = {state->options, state->summary,   state->nodes,        state->failures,
+                          state->places,  state->resources, state->fence_devices};
     xmlHashTable *indexes[] = {state->index.primitives, state->index.promotable_bundles,
                                state->index.meta_pairs, state->index.resources, state->index.failures};
 
@@ -140,12 +140,16 @@ static void state_fini(struct state *state)
 }
 
 /*
- * Runs crm_mon, and replaces `state` if that succeeds. Returns the result of xml_run_tool(). The fencing
- * history is optional, because crm_mon has to connect to one more daemon for it.
+ * The ways to run crm_mon. The fencing history is optional, because crm_mon has to connect to one more daemon
+ * for it. The last way evaluates the configuration on disk, and so works while Pacemaker is stopped.
  */
-static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
+static const char *const mon_plain[] = {"crm_mon", "--output-as=xml", "--fence-history=0", NULL};
+static const char *const mon_with_history[] = {"crm_mon", "--output-as=xml", NULL};
+static const char *const mon_offline[] = {"env", ("CIB_file=" CIB_PATH), "crm_mon", "--output-as=xml", NULL};
+
+/* Runs crm_mon, and replaces `state` if that succeeds. Returns the result of xml_run_tool(). */
+static int ask_crm_mon(xmlDoc *cib, const char *const *argv, struct state *state)
 {
-    const char *argv[] = {"crm_mon", "--output-as=xml", with_history ? NULL : "--fence-history=0", NULL};
     xmlDoc *status;
     int exit_status = xml_run_tool(argv, TOOL_TIMEOUT_MS, &status);
 
@@ -160,7 +164,8 @@ static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
                        .nodes = xml_select(status, "/*/nodes/node"),
                        .failures = xml_select(status, "/*/node_history/node/resource_history[@fail-count]"),
                        .resources = xml_select(status, "/*/" SERVICES),
-                       .places = xml_select(status, "/*/" SERVICES "/node")};
+                       .places = xml_select(status, "/*/" SERVICES "/node"),
+                       .fence_devices = fencing_list_devices(cib, status)};
     state->index.primitives = index_by_id(cib, RESOURCES "//*[self::primitive or self::template]");
     state->index.promotable_bundles = index_by_id(cib, PROMOTABLE_BUNDLES);
     state->index.meta_pairs = index_meta_pairs(cib);
@@ -204,7 +209,7 @@ static void describe_issues(struct state *state, json_t *answer)
 
     outages_describe(state, NULL, suspects, answer);
     if (json_object_size(suspects) > 0 && state_can_act(state) && is_idle(state) &&
-        ask_crm_mon(state->cib, true, state) == 0)
+        ask_crm_mon(state->cib, mon_with_history, state) == 0)
         outages_describe(state, suspects, NULL, answer);
     json_decref(suspects);
 }
@@ -245,7 +250,7 @@ static void describe_state(struct state *state, json_t *answer)
     const xmlNode *own;
 
     if (xml_find(state->nodes, "unclean", "true") != NULL)
-        (void)ask_crm_mon(state->cib, true, state);
+        (void)ask_crm_mon(state->cib, mon_with_history, state);
     describe_issues(state, answer);
     own = state_own_node(state);
     if (own != NULL)
@@ -258,6 +263,7 @@ static void describe_state(struct state *state, json_t *answer)
     json_object_set_new(answer, "failures", instances_list_failures(state));
     json_object_set_new(answer, "outdated", json_boolean(!state_can_act(state)));
     json_object_set_new(answer, "configured", map_configured(state));
+    fencing_correct_device(state, answer);
     fencing_add_issues(state, answer);
     if (!state_can_act(state))
         answer_set(answer, "forecast_problem", "Pacemaker has no quorum, or no designated controller.");
@@ -302,8 +308,26 @@ bool pacemaker_may_run(void)
     return access(CIB_DIRECTORY, F_OK) == 0 && !runs_nowhere();
 }
 
-static void describe_stopped(xmlDoc *cib, json_t *answer)
+static bool has_enabled_service(const struct state *state)
 {
+    if (xml_find(state->summary, "stop-all-resources", "true") != NULL)
+        return false;
+    for (int i = 0; i < state->resources->nodeNr; i++) {
+        if (!resource_is_disabled(state->resources->nodeTab[i]))
+            return true;
+    }
+    return false;
+}
+
+static void describe_stopped(xmlDoc *cib, struct state *state, json_t *answer)
+{
+    /* If Pacemaker cannot say what is disabled, assume that nothing is, so that no outage is missed. */
+    bool should_run = xml_exists(cib, RESOURCES "/*");
+
+    if (should_run && ask_crm_mon(cib, mon_offline, state) == 0) {
+        should_run = has_enabled_service(state);
+        fencing_correct_device(state, answer);
+    }
     json_object_set_new(answer, "stopped", json_true());
     if (has_unmanaged(cib)) {
         answer_set(answer, "problem",
@@ -312,7 +336,7 @@ static void describe_stopped(xmlDoc *cib, json_t *answer)
     }
     answer_set(answer, "problem", "Pacemaker is not running on this node.");
     json_object_set_new(answer, "weight", json_integer(0));
-    if (xml_exists(cib, ENABLED_SERVICES) && runs_nowhere())
+    if (should_run && runs_nowhere())
         json_object_set_new(answer, "issues",
                             json_pack("[{s:s, s:s}]", "name", "Pacemaker", "cause", "no_manager"));
 }
@@ -320,12 +344,12 @@ static void describe_stopped(xmlDoc *cib, json_t *answer)
 static void describe_cluster(xmlDoc *cib, json_t *answer)
 {
     struct state state = {0};
-    int status = ask_crm_mon(cib, false, &state);
+    int status = ask_crm_mon(cib, mon_plain, &state);
 
     if (status == TOOL_SILENT) {
         answer_set(answer, "problem", "Pacemaker does not answer crm_mon.");
     } else if (status == EXIT_NOT_CONNECTED) {
-        describe_stopped(cib, answer);
+        describe_stopped(cib, &state, answer);
     } else if (status != 0) {
         json_object_set_new(answer, "problem",
                             json_sprintf("crm_mon --output-as=xml failed (status %d).", status));
@@ -341,7 +365,7 @@ bool pacemaker_describe(json_t *answer)
     xmlDoc *cib;
 
     if (path == NULL)
-        path = CIB_DIRECTORY "/cib.xml";
+        path = CIB_PATH;
     if (access(path, F_OK) != 0 && errno == ENOENT) {
         if (access(CIB_DIRECTORY, F_OK) != 0)
             return false;

@@ -35,6 +35,11 @@ bool resource_is_promoted(const xmlNode *resource)
     return xml_has(resource, "role", "Promoted") || xml_has(resource, "role", "Master");
 }
 
+bool resource_is_disabled(const xmlNode *resource)
+{
+    return strcasecmp(xml_attribute(resource, "target_role"), "Stopped") == 0;
+}
+
 bool resource_has_failed(const xmlNode *resource)
 {
     return xml_has(resource, "failed", "true") && !xml_has(resource, "failure_ignored", "true");

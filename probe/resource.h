@@ -33,6 +33,12 @@ struct name resource_service(const xmlNode *resource);
 /* Returns whether the instance is in the promoted role, by its new or its old name. */
 bool resource_is_promoted(const xmlNode *resource);
 
+/*
+ * Returns whether the resource's target role is Stopped. crm_mon prints the role in force, whether that comes
+ * from the resource, a parent, a template, the defaults or a rule.
+ */
+bool resource_is_disabled(const xmlNode *resource);
+
 /* Returns whether the instance has failed, unless Pacemaker is told to ignore that. */
 bool resource_has_failed(const xmlNode *resource);
 

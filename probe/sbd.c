@@ -48,7 +48,6 @@ static struct settings read_settings(const char *path)
 
 void sbd_describe(json_t *answer)
 {
-    const char *policy = json_string_value(json_object_get(answer, "without_quorum"));
     struct settings settings, other;
 
     if (access(Q_RUNDIR "/sbd.pid", F_OK) != 0)
@@ -62,9 +61,11 @@ void sbd_describe(json_t *answer)
         settings.timeout_s = 0;
     else if (settings.timeout_s == 0)
         settings.timeout_s = TIMEOUT_DEFAULT_S;
-    /* SBD tolerates a loss of quorum while it can read its disk, or if Pacemaker ignores quorum. */
-    if (!settings.has_disk && !settings.ignores_pacemaker &&
-        (policy == NULL || strcmp(policy, "ignore") != 0))
+    /*
+     * SBD tolerates a loss of quorum while it can read its disk. Without a disk, it resets the node under
+     * every no-quorum-policy, even "ignore".
+     */
+    if (!settings.has_disk && !settings.ignores_pacemaker)
         answer_set(answer, "without_quorum", "reset");
     json_object_set_new(
         answer, "watchdog",

@@ -22,6 +22,8 @@ struct state {
     xmlNodeSet *summary, *nodes, *failures, *resources;
     /* For each running instance, the <node> element inside its <resource>. The code calls this a "place". */
     xmlNodeSet *places;
+    /* The CIB's FENCE_DEVICES, without those that Pacemaker regards as disabled. */
+    xmlNodeSet *fence_devices;
     /* Indexes. Their first key is a resource_id(). */
     struct {
         xmlHashTable *primitives;         /* the CIB's primitives and templates */

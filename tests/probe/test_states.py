@@ -191,6 +191,32 @@ def test_probe_reports_whether_there_is_a_fence_device(probe, case):
     assert probe(case[0])["fencing"]["device"] == case[1]
 
 
+def _role(owner, role, rule=""):
+    return meta(owner, **{"target-role": role}).replace("<nvpair", f"{rule}<nvpair")
+
+
+def _fence_with(attributes):
+    return FENCE_DEVICE.replace("</primitive>", f"{attributes}</primitive>")
+
+
+_ALL_OFF = f"cibadmin --create -o configuration -X '<rsc_defaults>{_role('all', 'Stopped')}</rsc_defaults>'"
+_PAST = '<rule id="r" score="0"><date_expression id="d" operation="lt" end="2001-01-01"/></rule>'
+_TEMPLATE_OFF = f'<template id="t" class="stonith" type="fence_lab">{_role("t", "Stopped")}</template>'
+
+
+@_cases(
+    as_pcs_writes_it=(_fence_with(_role("fence", "Stopped")), [], False),
+    lower_case=(_fence_with(_role("fence", "stopped")), [], False),
+    by_default=(FENCE_DEVICE, [_ALL_OFF], False),
+    by_template=(_TEMPLATE_OFF + '<primitive id="fence" template="t"/>', [], False),
+    in_clone=(f'<clone id="c">{_role("c", "STOPPED")}{FENCE_DEVICE}</clone>', [], False),
+    against_the_default=(_fence_with(_role("fence", "Started")), [_ALL_OFF], True),
+    by_an_expired_rule=(_fence_with(_role("fence", "Stopped", _PAST)), [], True),
+)
+def test_pacemaker_decides_whether_a_fence_device_is_disabled(probe, case):
+    assert probe(case[0], then=case[1])["fencing"]["device"] == case[2]
+
+
 @pytest.mark.parametrize(
     "version,enabled,wait_s",
     [("2.1.5-a3f", False, 60), ("3.0.1", False, 60), ("3.0.2-1", True, 10), ("3.0.10", True, 10)],
@@ -235,6 +261,11 @@ def _check(probe, case, **common):
         ["fence fence_device n2"],
         f'<clone id="c">{_UNIQUE}{FENCE_DEVICE}</clone>',
         *_give_up("fence:1", 2),
+        options=FENCING,
+    ),
+    disabled_fence_device=_case(
+        ["n2 unfenceable n2"],
+        _fence_with(_role("fence", "stopped")) + FENCE_DEVICE.replace('"fence', '"other').replace(" n2", ""),
         options=FENCING,
     ),
     unfenceable=_case(["n2 unfenceable n2"], FENCE_DEVICE.replace("n2", "n2.example"), options=FENCING),
