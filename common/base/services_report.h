@@ -300,6 +300,8 @@ struct services_report {
     uint32_t digest;
     /* A promotable resource is configured. This is known even while the manager is stopped. */
     bool has_promotable;
+    /* The answer was not valid, and its list of instances, which was dropped, may have had a promoted one. */
+    bool hides_promoted;
     /* The name of the storage that the nodes provide to each other, such as "Ceph"; "" if none is known. */
     char node_storage[SERVICES_NAME_SIZE];
     /* The whole cluster is in maintenance mode. */
@@ -314,6 +316,8 @@ struct services_report {
     /* A sentence that says why it is not known whether services can fail over. */
     char forecast_problem[SERVICES_TEXT_SIZE];
     enum services_policy without_quorum;
+    /* The manager starts services without quorum. A watchdog may still reset a node that loses quorum. */
+    bool ignores_quorum;
 
     enum services_watchdog watchdog;
     uint32_t watchdog_s;

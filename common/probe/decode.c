@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Validates and decodes the JSON of docs/reference/services-probe.md. Unknown members are ignored. */
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +18,18 @@ struct decoder {
     struct services_report *report;
     /* Maps the name of each service to its index in report->summaries. */
     json_t *indices;
+    /* If a list is too long, the sentence that names its limit. */
+    char excess[SERVICES_TEXT_SIZE];
 };
+
+/* Returns whether a list with `count` entries has reached its limit, and notes that for the refusal. */
+static bool is_full(struct decoder *decoder, uint32_t count, uint32_t limit, const char *what)
+{
+    if (count == limit)
+        snprintf(decoder->excess, sizeof(decoder->excess),
+                 "The services probe lists more than %" PRIu32 " %s, which is the limit.", limit, what);
+    return count == limit;
+}
 
 /* Finds or adds the service's summary. Returns its index, or SERVICES_NO_INDEX if there is no room. */
 static uint32_t find_summary(struct decoder *decoder, const char *name)
@@ -28,7 +40,7 @@ static uint32_t find_summary(struct decoder *decoder, const char *name)
 
     if (known != NULL)
         return (uint32_t)json_integer_value(known);
-    if (report->summary_count == SERVICES_MAX ||
+    if (is_full(decoder, report->summary_count, SERVICES_MAX, "services") ||
         json_object_set_new(decoder->indices, name, json_integer(report->summary_count)) != 0)
         return SERVICES_NO_INDEX;
     *summary = (struct service_summary){.issue = SERVICES_NO_INDEX, .awaited = SERVICES_NO_INDEX};
@@ -45,7 +57,7 @@ static bool add_node(json_t *json, struct decoder *decoder)
     json_int_t id = 0;
     int index, is_unclean = false, fencing_has_failed = false;
 
-    if (report->node_count == SERVICES_NODES_MAX ||
+    if (is_full(decoder, report->node_count, SERVICES_NODES_MAX, "nodes") ||
         json_unpack(json, "{s:s, s?I, s?s, s?s, s?b, s?b}", "name", &name, "id", &id, "unavailable",
                     &unavailable, "reason", &reason, "unclean", &is_unclean, "fencing_failed",
                     &fencing_has_failed) != 0 ||
@@ -108,7 +120,7 @@ static bool add_instance(json_t *json, struct decoder *decoder)
     int is_promoted = false, is_unmanaged = false, is_remote = false;
     const char *name, *node, *service = NULL;
 
-    if (report->service_count == SERVICES_MAX ||
+    if (is_full(decoder, report->service_count, SERVICES_MAX, "running services") ||
         json_unpack(json, "{s:s, s:s, s?s}", "name", &name, "node", &node, "service", &service) != 0 ||
         json_unpack(json, "{s?b, s?b, s?b}", "promoted", &is_promoted, "unmanaged", &is_unmanaged, "remote",
                     &is_remote) != 0)
@@ -222,7 +234,7 @@ static bool add_issue(json_t *json, struct decoder *decoder)
     const char *name, *cause, *node = NULL, *awaited = NULL;
     int is_promoted = false, pending_s = 0;
 
-    if (report->issue_count == SERVICES_MAX ||
+    if (is_full(decoder, report->issue_count, SERVICES_MAX, "issues") ||
         json_unpack(json, "{s:s, s:s, s?s}", "name", &name, "cause", &cause, "node", &node) != 0 ||
         json_unpack(json, "{s?b, s?i, s?s}", "promoted", &is_promoted, "pending_s", &pending_s, "waits_for",
                     &awaited) != 0 ||
@@ -248,7 +260,7 @@ static bool add_issue(json_t *json, struct decoder *decoder)
 
 /*
  * Adds a service whose state is unknown. If there are too many services, it is skipped, because an error
- * would discard the whole report, including the node's weight.
+ * would discard all the lists.
  */
 static bool add_unseen(json_t *json, struct decoder *decoder)
 {
@@ -282,7 +294,7 @@ static bool add_failure(json_t *json, struct decoder *decoder)
         timeout_s < 0)
         return false;
     index = find_summary(decoder, name);
-    if (index == SERVICES_NO_INDEX || report->failure_count == SERVICES_MAX)
+    if (index == SERVICES_NO_INDEX || is_full(decoder, report->failure_count, SERVICES_MAX, "failures"))
         return false;
     report->summaries[index].has_failure = true;
     report->failures[report->failure_count++] =
@@ -317,6 +329,7 @@ static const char *read_lists(json_t *root, struct decoder *decoder)
         if (array != NULL && !json_is_array(array))
             return lists[k].description;
         for (size_t i = 0; i < json_array_size(array); i++) {
+            decoder->excess[0] = '\0';
             if (!lists[k].add(json_array_get(array, i), decoder))
                 return lists[k].description;
         }
@@ -327,8 +340,8 @@ static const char *read_lists(json_t *root, struct decoder *decoder)
 }
 
 /*
- * Reads the configured names. Names beyond SERVICES_MAX are skipped, because an error would discard the whole
- * report, including the node's weight.
+ * Reads the configured names. Names beyond SERVICES_MAX are skipped, because an error would discard all the
+ * lists.
  */
 static bool read_configured(json_t *object, struct services_report *report)
 {
@@ -367,6 +380,7 @@ static bool read_fencing(json_t *root, struct services_report *report)
         !text_parse_choice(kind, watchdogs, &watchdog) || timeout_s < 0)
         return false;
     report->without_quorum = (enum services_policy)policy;
+    report->ignores_quorum = policy == POLICY_IGNORE || json_is_true(json_object_get(root, "quorum_ignored"));
     report->watchdog = (enum services_watchdog)watchdog;
     report->watchdog_s = (uint32_t)timeout_s;
     COPY(report->watchdog_file, file);
@@ -396,12 +410,98 @@ static bool read_forecast(json_t *root, struct services_report *report)
     return true;
 }
 
+/* ---- the types of the members ---- */
+
+/* The members of one kind of object, by type. Each name has a blank before and after it. */
+static const struct shape {
+    /* The member of the answer that holds such an object, or a list of them; NULL for the answer itself. */
+    const char *owner;
+    const char *booleans, *integers, *strings;
+} shapes[] = {
+    {NULL, " stopped outdated promotable maintenance shutdown_waits quorum_ignored ",
+     " forecast_time forecast_s ", " manager problem node_storage forecast forecast_problem without_quorum "},
+    {"watchdog", "", " timeout_s ", " kind file "},
+    {"fencing", " enabled device new_names ", " wait_s ", ""},
+    {"nodes", " unclean fencing_failed being_fenced offline ", " id ", " name unavailable reason "},
+    {"services", " remote promoted promotable failed unmanaged unmonitored found ",
+     " monitor_s success_id timeout_s ", " name node service action "},
+    {"issues", " promoted ", " pending_s fail_count last_sync ",
+     " name cause node waits_for constraint job target "},
+    {"failures", " start ignored ", " time timeout_s ", " name node "},
+};
+
+/* Returns what the member must be if it is something else, or NULL. Null is left to the member's reader. */
+static const char *wanted_type(const struct shape *shape, const char *name, const json_t *value)
+{
+    char word[SERVICES_NAME_SIZE];
+
+    if (json_is_null(value) || strchr(name, ' ') != NULL)
+        return NULL;
+    snprintf(word, sizeof(word), " %s ", name);
+    if (!json_is_boolean(value) && strstr(shape->booleans, word) != NULL)
+        return "true or false, without quotes";
+    if (!json_is_integer(value) && strstr(shape->integers, word) != NULL)
+        return "an integer, without quotes";
+    if (!json_is_string(value) && strstr(shape->strings, word) != NULL)
+        return "a string";
+    return NULL;
+}
+
+static bool has_shape(json_t *object, const struct shape *shape, char problem[SERVICES_TEXT_SIZE])
+{
+    const char *name;
+    json_t *value;
+
+    json_object_foreach(object, name, value)
+    {
+        const char *wanted = wanted_type(shape, name, value);
+
+        if (wanted == NULL)
+            continue;
+        if (shape->owner == NULL)
+            snprintf(problem, SERVICES_TEXT_SIZE,
+                     "The services probe printed no valid \"%s\": it must be %s.", name, wanted);
+        else
+            snprintf(problem, SERVICES_TEXT_SIZE,
+                     "The services probe printed no valid \"%s\" in \"%s\": it must be %s.", name,
+                     shape->owner, wanted);
+        return false;
+    }
+    return true;
+}
+
+/* Returns whether all known members have their types. Otherwise `problem` names the first that does not. */
+static bool has_right_types(json_t *root, char problem[SERVICES_TEXT_SIZE])
+{
+    for (const struct shape *shape = shapes; shape < shapes + ARRAY_COUNT(shapes); shape++) {
+        json_t *part = shape->owner != NULL ? json_object_get(root, shape->owner) : root;
+
+        if (!has_shape(part, shape, problem))
+            return false;
+        for (size_t i = 0; i < json_array_size(part); i++) {
+            if (!has_shape(json_array_get(part, i), shape, problem))
+                return false;
+        }
+    }
+    return true;
+}
+
+/* ---- the whole answer ---- */
+
+static bool read_weight(json_t *root, struct services_report *report)
+{
+    const json_t *weight = json_object_get(root, "weight");
+
+    report->has_weight = json_is_integer(weight) && (uint64_t)json_integer_value(weight) <= WIRE_WEIGHT_MAX;
+    report->weight = report->has_weight ? (uint64_t)json_integer_value(weight) : 0;
+    return report->has_weight || weight == NULL || json_is_null(weight);
+}
+
 /* Decodes the whole report. Returns NULL, or the description of the first invalid part. */
 static const char *read_report(json_t *root, struct decoder *decoder)
 {
     struct services_report *report = decoder->report;
     const char *manager = "", *problem = "", *node_storage = "";
-    json_t *weight = json_object_get(root, "weight");
     int is_stopped = false;
 
     if (json_unpack(root, "{s?s, s?s, s?b, s?s}", "manager", &manager, "problem", &problem, "stopped",
@@ -415,9 +515,7 @@ static const char *read_report(json_t *root, struct decoder *decoder)
     report->has_promotable = json_is_true(json_object_get(root, "promotable"));
     report->is_in_maintenance = json_is_true(json_object_get(root, "maintenance"));
     report->shutdown_waits = json_is_true(json_object_get(root, "shutdown_waits"));
-    report->has_weight = weight != NULL && !json_is_null(weight);
-    report->weight = (uint64_t)json_integer_value(weight);
-    if (report->has_weight && (!json_is_integer(weight) || report->weight > WIRE_WEIGHT_MAX))
+    if (!read_weight(root, report))
         return "weight";
     if (!read_configured(json_object_get(root, "configured"), report))
         return "object of configured services";
@@ -428,19 +526,68 @@ static const char *read_report(json_t *root, struct decoder *decoder)
     return read_lists(root, decoder);
 }
 
+/* Returns whether a member is there, and is neither false nor null. */
+static bool may_be_true(const json_t *object, const char *name)
+{
+    const json_t *value = json_object_get(object, name);
+
+    return value != NULL && !json_is_false(value) && !json_is_null(value);
+}
+
+static bool may_list_promoted(const json_t *instances)
+{
+    for (size_t i = 0; i < json_array_size(instances); i++) {
+        const json_t *instance = json_array_get(instances, i);
+        const char *action = json_string_value(json_object_get(instance, "action"));
+
+        if (may_be_true(instance, "promoted") || (action != NULL && strcasecmp(action, "promote") == 0))
+            return true;
+    }
+    return instances != NULL && !json_is_array(instances);
+}
+
+/*
+ * Reads what still counts in an answer that is not valid. The weight does, or one mistake would give the vote
+ * to a node without services. So does whatever protects data, in the safer reading. The services themselves
+ * are unknown, and so is whether the manager is stopped.
+ */
+static void read_essentials(json_t *root, struct services_report *report)
+{
+    (void)read_weight(root, report);
+    (void)read_fencing(root, report);
+    report->has_promotable = may_be_true(root, "promotable");
+    report->hides_promoted = may_list_promoted(json_object_get(root, "services"));
+}
+
+/* Empties the report. The lists are large and mostly unused, and untouched pages cost no memory. */
+static void clear_counts(struct services_report *report)
+{
+    memset(report, 0, offsetof(struct services_report, nodes));
+}
+
+static bool read_valid(json_t *root, struct services_report *report, char problem[SERVICES_TEXT_SIZE])
+{
+    struct decoder decoder = {.report = report, .indices = json_object()};
+    const char *invalid = read_report(root, &decoder);
+
+    json_decref(decoder.indices);
+    if (invalid != NULL && decoder.excess[0] != '\0')
+        memcpy(problem, decoder.excess, SERVICES_TEXT_SIZE);
+    else if (invalid != NULL)
+        snprintf(problem, SERVICES_TEXT_SIZE, "The services probe printed no valid %s.", invalid);
+    return invalid == NULL;
+}
+
 void services_decode(const void *text, size_t size, struct services_report *report)
 {
     json_t *root = json_loadb(text, size, 0, NULL);
-    struct decoder decoder = {report, json_object()};
-    const char *invalid;
+    char problem[SERVICES_TEXT_SIZE] = "";
 
-    /* Do not clear the lists. They are large and mostly unused, and untouched pages cost no memory. */
-    memset(report, 0, offsetof(struct services_report, nodes));
-    invalid = read_report(root, &decoder);
-    json_decref(decoder.indices);
+    clear_counts(report);
+    if (!has_right_types(root, problem) || !read_valid(root, report, problem)) {
+        clear_counts(report);
+        read_essentials(root, report);
+        memcpy(report->problem, problem, sizeof(problem));
+    }
     json_decref(root);
-    if (invalid == NULL)
-        return;
-    memset(report, 0, offsetof(struct services_report, nodes));
-    snprintf(report->problem, sizeof(report->problem), "The services probe printed no valid %s.", invalid);
 }

@@ -14,6 +14,7 @@
 #include "common/os/capture.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
+#include "common/os/script.h"
 #include "common/probe/service_log.h"
 #include "common/probe/tracker.h"
 
@@ -51,6 +52,7 @@ static const char *find_probe(void)
 static void describe_failure(struct capture *run, enum q_err err)
 {
     struct q_buf *out = &run->output;
+    const char *flaw = err == Q_OK ? script_flaw(run->argv[0]) : NULL;
 
     q_buf_reset(out);
     text_append(out, "{\"problem\": \"The services probe %s ", run->argv[0]);
@@ -62,6 +64,8 @@ static void describe_failure(struct capture *run, enum q_err err)
         text_append(out, "cannot be executed");
     else
         text_append(out, "failed with status %d", run->status);
+    if (flaw != NULL)
+        text_append(out, ": %s", flaw);
     if (err == Q_ERR_AGAIN && run->cancel_fd < 0) /* the caller is quorate, not the device */
         text_append(out, " (try a longer --timeout)");
     text_append(out, ".\"}");

@@ -45,7 +45,10 @@ bool services_probe_recall(struct services_report *report);
  */
 void services_record(enum event_log_role role, const struct services_report *report, bool quorate);
 
-/* Decodes the probe's output. If the output is invalid, the report is empty except for report->problem. */
+/*
+ * Decodes the probe's output. If the output is invalid or too large, report->problem says why, and the report
+ * has no nodes or services. It keeps the weight and the facts about fencing, as far as they are valid.
+ */
 void services_decode(const void *text, size_t size, struct services_report *report);
 
 #endif

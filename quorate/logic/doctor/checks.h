@@ -78,7 +78,7 @@ check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, chec
 check_function check_services_unknown, check_may_be_stale, check_stale_wait_inactive,
     check_stale_wait_advised, check_takeover_unknown, check_takeover_pending, check_no_fencing,
     check_no_fence_device, check_sbd_watchdog, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;
-check_function check_quorum_ignored;
+check_function check_quorum_ignored, check_leftover_node;
 /*
  * Adds advice on how to set this token timeout. If the watchdog does not allow that timeout, says so instead.
  */

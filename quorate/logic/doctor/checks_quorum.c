@@ -306,6 +306,20 @@ static void say_winners_are_stale(const struct facts *facts, struct finding *f)
     remedy_add(f, "Then fix the network between the nodes.");
 }
 
+/*
+ * Says how to stop a removed node for good. Pacemaker's unit would start corosync at the next boot. It gets a
+ * command of its own, because systemctl disables nothing if one of the units does not exist.
+ */
+static void say_how_to_retire(const struct facts *facts, struct finding *f)
+{
+    if (!facts->proxmox.is_here)
+        remedy_add(f, "If it was removed from the cluster, run `systemctl disable --now pacemaker` there if "
+                      "that is installed, and then `systemctl disable --now corosync-qdevice corosync`.");
+    else
+        remedy_add(f, "If it was removed from the cluster, run `systemctl disable --now corosync-qdevice "
+                      "corosync` there.");
+}
+
 static void say_what_refusal_means(const struct facts *facts, uint32_t lacking, struct finding *f)
 {
     bool holders[FACTS_NODES_MAX];
@@ -313,11 +327,8 @@ static void say_what_refusal_means(const struct facts *facts, uint32_t lacking, 
     uint32_t unlisted = vote_unlisted(&facts->core, &facts->device.cause).id;
 
     if (unlisted != 0) {
-        remedy_add(f,
-                   "Node %" PRIu32
-                   " is not in the node list, but talks to the arbiter. If it was removed from the cluster, "
-                   "run `systemctl disable --now corosync-qdevice corosync` there.",
-                   unlisted);
+        remedy_add(f, "Node %" PRIu32 " is not in the node list, but talks to the arbiter.", unlisted);
+        say_how_to_retire(facts, f);
     } else if (vote_outvoted(facts).count > 0) {
         say_winners_are_stale(facts, f);
     } else if (vote_went_elsewhere(facts, holders)) {
@@ -523,9 +534,7 @@ bool check_removed_node(const struct facts *facts, struct finding *f)
         "Node %" PRIu32
         " is not in the node list, but is connected to the arbiter, which counts it as a rival.",
         id);
-    remedy_add(
-        f,
-        "If it was removed from the cluster, run `systemctl disable --now corosync-qdevice corosync` there.");
+    say_how_to_retire(facts, f);
     return true;
 }
 

@@ -46,6 +46,49 @@ bool check_services_unknown(const struct facts *facts, struct finding *f)
     return true;
 }
 
+static bool is_known_to_corosync(const struct facts *facts, const struct services_node *listed)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        if ((node->is_configured || node->is_member) &&
+            (node->id == listed->id || strcmp(node->name, listed->name) == 0))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Reports nodes that were removed from corosync.conf, but not from Pacemaker. Nothing shows that until the
+ * whole cluster restarts: Pacemaker then wants to fence each node that it has not seen. The probe does not
+ * list remote nodes, which are never in corosync.conf.
+ */
+bool check_leftover_node(const struct facts *facts, struct finding *f)
+{
+    const struct services_report *report = &facts->services;
+    struct word_list names = {0};
+    struct words all;
+
+    if (facts->core.state != SOURCE_ANSWERS || facts_count_configured(&facts->core) == 0 ||
+        strcmp(report->manager, "Pacemaker") != 0)
+        return false;
+    for (uint32_t i = 0; i < report->node_count; i++) {
+        if (!is_known_to_corosync(facts, &report->nodes[i]))
+            words_list_add(&names, report->nodes[i].name);
+    }
+    if (names.count == 0)
+        return false;
+    all = words_list(&names, "and");
+    SAY(f->what,
+        "Pacemaker lists %s, but corosync does not. With fencing, no service may start after the next full "
+        "stop of the cluster.",
+        all.text);
+    for (uint32_t i = 0; i < names.count && i <= WORDS_LISTED_MAX; i++)
+        remedy_add(f, "If %s was removed, run `crm_node --force -R %s` on each remaining node.",
+                   names.items[i], shell_word(names.items[i]).text);
+    return true;
+}
+
 /*
  * Reports a no-quorum-policy under which both partitions can run the services. That includes "freeze" without
  * fencing, because the losing partition keeps its services until it is fenced.
@@ -57,7 +100,7 @@ bool check_quorum_ignored(const struct facts *facts, struct finding *f)
     /* Trust "freeze" only if this node is available. The probe also reports it in maintenance mode. */
     bool is_available = own != NULL && services_why_unavailable(facts, own) == NULL;
 
-    if (report->without_quorum == POLICY_IGNORE)
+    if (report->ignores_quorum)
         SAY(f->what, "Pacemaker ignores quorum (no-quorum-policy=ignore).");
     else if (report->without_quorum == POLICY_FREEZE && report->without_fencing && is_available)
         SAY(f->what,
@@ -65,7 +108,12 @@ bool check_quorum_ignored(const struct facts *facts, struct finding *f)
     else
         return false;
     SAY(f->title, "Pacemaker does not stop services without quorum");
-    SAY(f->what, " So in a network partition, both sides can run the services, whoever has the vote.");
+    if (report->without_quorum == POLICY_RESET)
+        SAY(f->what,
+            " SBD resets a node that loses quorum, but a node that starts without quorum can run the "
+            "services beside the others.");
+    else
+        SAY(f->what, " So in a network partition, both sides can run the services, whoever has the vote.");
     if (facts_device_is_configured(facts) || facts->core.two_node)
         remedy_add(f, "Run `crm_attribute -n no-quorum-policy -v stop`.");
     else

@@ -94,6 +94,8 @@ static const struct check {
      .follows = {CHECK_LOOPBACK_ADDRESS}, .costs_vote = true},
     {CHECK_REMOVED_NODE, "removed_node", check_removed_node, SEVERITY_WARNING, .costs_vote = true,
      .needs = NEEDS_CONNECTION | NEEDS_QUORUM},
+    {CHECK_LEFTOVER_NODE, "leftover_node", check_leftover_node, SEVERITY_WARNING,
+     .needs = NEEDS_CORE | NEEDS_PROBE},
     {CHECK_NODE_LISTS_DIFFER, "node_lists_differ", check_node_lists_differ, SEVERITY_WARNING,
      .follows = {CHECK_NO_QUORUM}, .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
     {CHECK_QUORUM_SETTINGS_DIFFER, "quorum_settings_differ", check_quorum_settings_differ, SEVERITY_WARNING,

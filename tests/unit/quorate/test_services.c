@@ -64,7 +64,7 @@ static const struct finding *finding(const char *name)
     return &none;
 }
 
-TEST(invalid_probe_output_is_discarded_and_reported)
+TEST(invalid_probe_output_is_reported_and_keeps_only_a_valid_weight)
 {
     static const char *const answers[] = {
         "",
@@ -89,12 +89,92 @@ TEST(invalid_probe_output_is_discarded_and_reported)
     for (size_t i = 0; i < ARRAY_COUNT(answers); i++) {
         given(answers[i]);
         assert_contains(finding("services_unknown")->what, "printed no valid");
-        assert_false(facts.services.has_weight);
+        assert_int_equal(facts.services.has_weight, text_starts_with(answers[i], "{'weight': 1, "));
         assert_int_equal(facts.services.service_count, 0);
     }
     given("{'weight': 0, 'new': [], 'manager': 'a\\u001b'}");
     assert_true(facts.services.has_weight);
     assert_null(strchr(facts.services.manager, '\033'));
+}
+
+TEST(a_member_of_the_wrong_type_is_named_and_leaves_the_services_unknown)
+{
+    static const struct {
+        const char *members, *named;
+    } cases[] = {
+        {"'maintenance': 'true'", "\"maintenance\": it must be true or false"},
+        {"'outdated': 1", "\"outdated\""},
+        {"'stopped': true, 'promotable': 'true'", "\"promotable\""},
+        {"'manager': 7", "\"manager\": it must be a string"},
+        {"'fencing': {'wait_s': '10'}", "\"wait_s\" in \"fencing\": it must be an integer"},
+        {"'nodes': [{'name': 'n1'}, {'name': 'n2', 'offline': 'yes'}]", "\"offline\" in \"nodes\""},
+        {NODES ", 'services': [{'name': 'a', 'node': 'n1', 'found': 'no'}]", "\"found\" in \"services\""},
+        {NODES ", 'failures': [{'name': 'a', 'node': 'n1', 'time': 1, 'ignored': 0}]", "\"ignored\""},
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        char answer[512] = "";
+
+        SAY(answer, "{'weight': 1001, %s}", cases[i].members);
+        given(answer);
+        assert_contains(facts.services.problem, cases[i].named);
+        assert_true(facts_services_are_unknown(&facts));
+        assert_true(facts.services.has_weight);
+        assert_int_equal(facts.services.weight, 1001);
+    }
+    given("{'maintenance': null, 'time': 'unknown members have any type', 'stopped outdated': 1}");
+    assert_string_equal(facts.services.problem, "");
+}
+
+TEST(an_invalid_answer_does_not_deny_a_promoted_resource)
+{
+    given(
+        "{'weight': 1, 'promotable': 'true', 'services': [{'name': 'a', 'node': 'n1', 'promoted': 'true'}]}");
+    assert_true(facts.services.has_promotable);
+    assert_true(facts.services.hides_promoted);
+    given("{'weight': 1, 'maintenance': 'true', 'services': [{'name': 'a', 'node': 'n1', 'action': "
+          "'promote'}]}");
+    assert_true(facts.services.hides_promoted);
+    given(
+        "{'weight': 1, 'maintenance': 'true', 'services': [{'name': 'a', 'node': 'n1', 'promoted': false}]}");
+    assert_false(facts.services.hides_promoted);
+}
+
+/* Decodes an answer with `count` entries in one list. `rest` has the members after an entry's name. */
+static void given_many(const char *list, const char *rest, unsigned count)
+{
+    struct q_buf answer = {0};
+
+    text_append(&answer, "{\"weight\": 7, %s\"%s\": [",
+                strcmp(list, "nodes") != 0 ? "\"nodes\": [{\"name\": \"n1\"}], " : "", list);
+    for (unsigned i = 0; i < count; i++)
+        text_append(&answer, "%s{\"name\": \"vm:%u\"%s}", i > 0 ? ", " : "", i, rest);
+    text_append(&answer, "]}");
+    services_decode(q_buf_bytes(&answer), answer.size, &facts.services);
+    q_buf_fini(&answer);
+}
+
+TEST(a_list_past_its_limit_names_the_limit_and_keeps_the_weight)
+{
+    static const struct {
+        const char *list, *rest;
+        unsigned limit;
+        const char *refusal;
+    } cases[] = {
+        {"services", ", \"node\": \"n1\"", 4096, "more than 4096 running services"},
+        {"issues", ", \"cause\": \"failed\"", 4096, "more than 4096 issues"},
+        {"failures", ", \"node\": \"n1\", \"time\": 1", 4096, "more than 4096 services"},
+        {"nodes", "", 64, "more than 64 nodes"},
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        given_many(cases[i].list, cases[i].rest, cases[i].limit);
+        assert_string_equal(facts.services.problem, "");
+        given_many(cases[i].list, cases[i].rest, cases[i].limit + 1);
+        assert_contains(facts.services.problem, cases[i].refusal);
+        assert_true(facts.services.has_weight);
+        assert_int_equal(facts.services.weight, 7);
+    }
 }
 
 TEST(can_stop_says_no_if_a_service_cannot_run_elsewhere)
