@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 
+#include "common/daemon/daemon.h"
 #include "common/daemon/daemonize.h"
 #include "common/os/version.h"
 #include "core/daemon.h"
@@ -59,6 +60,7 @@ static int run(const struct core_settings *settings)
         return EXIT_FORK;
     }
     logging_open(settings->foreground);
+    daemon_report_ignored_options();
     status = core_daemon_start(&daemon, settings);
     if (status == 0) {
         log_start_completed();

@@ -37,6 +37,7 @@ static const char *const names[CONDITION_CODE_COUNT] = {
     [CONDITION_LOG_FILE] = "log_file",
     [CONDITION_NAME_TAKEN] = "name_taken",
     [CONDITION_NOT_REGISTERED] = "not_registered",
+    [CONDITION_OPTIONS_IGNORED] = "options_ignored",
     [CONDITION_OUT_OF_RESOURCES] = "out_of_resources",
     [CONDITION_RECORDS_LOST] = "records_lost",
     [CONDITION_REMOVED_NODE] = "removed_node",

@@ -63,6 +63,14 @@ enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const cha
                   prefix);
 }
 
+void daemon_report_ignored_options(void)
+{
+    const char *warning = options_ignored();
+
+    if (warning != NULL)
+        condition_set(CONDITION_OPTIONS_IGNORED, LOG_WARNING, "%s", warning);
+}
+
 static void log_out_of_memory(void)
 {
     log_line(LOG_CRIT, "Out of memory; aborting. Check the host's free memory and the service's limits");
@@ -90,6 +98,7 @@ static int run_logged(const struct daemon_program *program, const struct daemon_
     q_set_out_of_memory_handler(log_out_of_memory);
     if (warning[0] != '\0')
         log_line(LOG_WARNING, "%s", warning);
+    daemon_report_ignored_options();
     status = program->run();
     log_close();
     return status;

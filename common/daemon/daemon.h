@@ -52,6 +52,12 @@ enum q_err daemon_parse(struct daemon_options *options, const struct option_row 
 enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const char *key_file,
                             const char *ca_file, struct q_failure *why);
 
+/*
+ * Sets a condition if the command line had words that were not used. Upstream's daemons start in spite of such
+ * words, so ours must too. Call it once the log is open; daemon_main() does.
+ */
+void daemon_report_ignored_options(void);
+
 struct daemon_program {
     const char *name; /* for the log and for messages */
     const char *usage;

@@ -14,6 +14,26 @@
 
 #define OPTIONS_MAX 64
 
+/* The words that the last command line has left unused, each in quotes and after a blank. */
+static const char *unused = "";
+
+static void note_unused(const char *word)
+{
+    if (word[strspn(word, ", \t")] != '\0')
+        unused = kept_text("%s \"%s\"", unused, word);
+}
+
+const char *options_ignored(void)
+{
+    if (unused[0] == '\0')
+        return NULL;
+    return kept_text(
+        "These words on the command line are not options, and have no effect:%.512s. Check for a "
+        "wrong kind of dash, and for a blank or a second comma in a list of settings. Then restart "
+        "the daemon",
+        unused);
+}
+
 /* ---- values ---- */
 
 /* Parses a decimal fraction, and multiplies it by 1000. Digits after the third decimal place are ignored. */
@@ -127,6 +147,8 @@ static enum q_err apply_settings(const struct option_row *rows, char *list, stru
         if (row->is_obsolete)
             (void)q_fail(why, Q_OK, "Option '%s' is obsolete and has no effect", row->name);
     }
+    if (list != NULL)
+        note_unused(list);
     return Q_OK;
 }
 
@@ -171,6 +193,7 @@ static enum q_err parse(const struct option_row *rows, bool like_script, int arg
             *next_long++ = (struct option){row->name, has_argument(row), NULL, key};
     }
     kept_text_free_all();
+    unused = "";
     why->text[0] = '\0';
     optind = 0; /* makes glibc's getopt start afresh, even if its last run ended early */
     while ((key = getopt_long(argc, argv, letters, longs, NULL)) != -1 && by_key[key] != NULL) {
@@ -179,6 +202,8 @@ static enum q_err parse(const struct option_row *rows, bool like_script, int arg
         if (result != Q_OK || by_key[key]->ends)
             return result;
     }
+    for (int i = optind; key == -1 && i < argc; i++)
+        note_unused(argv[i]);
     if (key != -1 && like_script) {
         const char *option = optopt > 0 && optopt < 128 ? kept_text("-%c", optopt) : argv[optind - 1];
 

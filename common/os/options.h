@@ -72,6 +72,13 @@ struct option_row {
  */
 enum q_err options_parse(const struct option_row *rows, int argc, char **argv, struct q_failure *why);
 
+/*
+ * For a program that takes no operands. Returns a warning that quotes what the last options_parse() has not
+ * used, or NULL: operands, and the items of a list of settings that follow an empty one. Empty operands do
+ * not count, because a unit may pass an empty variable.
+ */
+const char *options_ignored(void);
+
 struct option_program {
     const char *name;
     /* The text for --help, and for -h unless a row defines that. NULL if the rows handle both. */
