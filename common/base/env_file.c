@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/base/env_file.h"
 
+#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/base/text.h"
 
@@ -29,7 +31,7 @@ static const char *read_value(const char *at, char *value, size_t size)
 void env_file_get(const char *text, const char *name, char *value, size_t size)
 {
     for (; *text != '\0'; text += strcspn(text, "\n")) {
-        text += strspn(text, " \t\n");
+        text += strspn(text, " \t\r\n");
         if (!text_starts_with(text, name))
             continue;
         text += strlen(name);
@@ -37,4 +39,40 @@ void env_file_get(const char *text, const char *name, char *value, size_t size)
         if (*text == '=')
             text = read_value(text + 1, value, size);
     }
+}
+
+/* Returns whether the `length` bytes before an equals sign end with `name`, but are not exactly that. */
+static bool is_near_miss(const char *key, size_t length, const char *name)
+{
+    size_t name_length = strlen(name);
+    const char *last;
+
+    while (length > 0 && (key[length - 1] == ' ' || key[length - 1] == '\t'))
+        length--;
+    if (length < name_length)
+        return false;
+    last = key + length - name_length;
+    if (strncasecmp(last, name, name_length) != 0)
+        return false;
+    if (last == key)
+        return strncmp(key, name, name_length) != 0;
+    return last[-1] != '_'; /* OLD_NAME is another variable */
+}
+
+bool env_file_find_skipped(const char *text, const char *name, char *line, size_t size)
+{
+    for (; *text != '\0'; text += strcspn(text, "\n")) {
+        const char *start = text + strspn(text, " \t\r\n");
+        size_t key_length = strcspn(start, "=#;\n");
+
+        text = start + key_length;
+        if (*text != '=')
+            continue;
+        text = read_value(text + 1, line, size);
+        if (line[strspn(line, " ")] != '\0' && is_near_miss(start, key_length, name)) {
+            snprintf(line, size, "%.*s", (int)strcspn(start, "\r\n"), start);
+            return true;
+        }
+    }
+    return false;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/wire/device_settings.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -69,6 +70,18 @@ bool device_parse_heuristics_mode(const char *text, enum heuristics_mode *mode)
         return false;
     *mode = on ? HEURISTICS_ON : HEURISTICS_OFF;
     return true;
+}
+
+bool device_next_host(const char **list, char *host, size_t size)
+{
+    const char *start = *list + strspn(*list, ", \t");
+    size_t length = strcspn(start, ",");
+
+    *list = start + length;
+    while (length > 0 && (start[length - 1] == ' ' || start[length - 1] == '\t'))
+        length--;
+    snprintf(host, size, "%.*s", (int)length, start);
+    return length > 0;
 }
 
 bool device_parse_without_arbiter(const char *text, uint32_t *seconds)

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <libgen.h>
+#include <limits.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,9 +20,11 @@
 #include "common/base/array.h"
 #include "common/base/env_file.h"
 #include "common/base/hash.h"
+#include "common/base/printable.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
 #include "common/os/kept_text.h"
+#include "common/os/script.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/words/words.h"
@@ -185,19 +188,57 @@ bool gather_device_has_own_store(void)
            (strstr(words, "net_nss_") != NULL || strstr(words, "net_tls_") != NULL);
 }
 
-/* Reads the daemon's configured options. As in the units, /etc/default overrides /etc/sysconfig. */
+/* The directories with the daemons' options. As in the units, the later one overrides the earlier. */
+static const char *const option_directories[] = {"/etc/sysconfig", "/etc/default"};
+
+/* Reads the daemon's configured options. */
 static void read_options(const char *unit, const char *variable, const char *harmless, char words[WORDS_SIZE])
 {
-    static const char *const directories[] = {"/etc/sysconfig", "/etc/default"};
     char value[WORDS_SIZE] = "";
 
-    for (size_t i = 0; i < ARRAY_COUNT(directories); i++) {
-        const char *text = read_file(kept_text("%s/%s", directories[i], unit), NULL);
+    for (size_t i = 0; i < ARRAY_COUNT(option_directories); i++) {
+        const char *text = read_file(kept_text("%s/%s", option_directories[i], unit), NULL);
 
         if (text != NULL)
             env_file_get(text, variable, value, sizeof(value));
     }
     add_words(value, harmless, words);
+}
+
+/* Looks for a line that would set the options in a shell, but that systemd skips. */
+static void examine_skipped(struct boot_facts *boot, const char *unit, const char *variable)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(option_directories); i++) {
+        const char *path = kept_text("%s/%s", option_directories[i], unit), *text = read_file(path, NULL);
+        char line[FACTS_TEXT_SIZE];
+
+        if (text == NULL || !env_file_find_skipped(text, variable, line, sizeof(line)))
+            continue;
+        printable_disarm(line, strlen(line), false);
+        FOUND(BOOT_SKIPPED_LINE, path, "%s has the line: %s", path, line);
+    }
+}
+
+/*
+ * Checks whether the daemon's program was replaced while it ran. The kernel then marks the link to it as
+ * deleted. The contents are compared too, because a package may have been reinstalled without a change.
+ */
+static void examine_version(struct boot_facts *boot, const char *pid_file)
+{
+    static const char mark[] = " (deleted)";
+    const char *running = in_proc(pid_file, "exe");
+    char path[PATH_MAX] = "";
+    ssize_t length = readlink(running, path, sizeof(path) - 1) - (ssize_t)strlen(mark);
+    struct q_buf old = {0}, new = {0};
+
+    if (length <= 0 || strcmp(path + length, mark) != 0)
+        return;
+    path[length] = '\0';
+    if (file_read_path(running, &old) && file_read_path(path, &new) &&
+        (old.size != new.size || memcmp(q_buf_bytes(&old), q_buf_bytes(&new), old.size) != 0))
+        FOUND(BOOT_OLD_VERSION, path, "%s was replaced after the daemon had started", path);
+    q_buf_fini(&old);
+    q_buf_fini(&new);
 }
 
 bool gather_unit_overrides(const char *unit, const char *key)
@@ -231,8 +272,11 @@ static void examine_daemon(const struct facts *facts, struct boot_facts *boot, c
         return;
     if (program[0] == '/' && access(program, X_OK) != 0)
         FOUND(BOOT_PROGRAM, program, "%s: %s", program, strerror(errno));
+    examine_version(boot, pid_file);
     if (!facts->device_unit.known)
         return;
+    if (!gather_unit_overrides(unit, "ExecStart")) /* that may be a shell, which reads the file itself */
+        examine_skipped(boot, unit, variable);
     read_options(unit, variable, harmless, written);
     is_overridden = gather_unit_overrides(unit, "ExecStart") || gather_unit_overrides(unit, "Environment");
     if (stat(kept_text(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
@@ -415,12 +459,16 @@ static void examine_program(struct boot_facts *boot, const char *program)
 {
     FILE *file = access(program, X_OK) == 0 ? fopen(program, "re") : NULL;
     char interpreter[FACTS_TEXT_SIZE];
+    const char *flaw;
 
     if (file == NULL) {
         FOUND(BOOT_HEURISTIC, program, "%s: %s", program, strerror(errno));
         return;
     }
-    if (fscanf(file, "#! %255[^ \t\n]", interpreter) == 1 && access(interpreter, X_OK) != 0)
+    flaw = script_flaw(program);
+    if (flaw != NULL)
+        FOUND(BOOT_HEURISTIC, program, "%s: %s", program, flaw);
+    else if (fscanf(file, "#! %255[^ \t\n]", interpreter) == 1 && access(interpreter, X_OK) != 0)
         FOUND(BOOT_HEURISTIC, program, "The interpreter in the first line of %s: %s", program,
               strerror(errno));
     fclose(file);
@@ -460,10 +508,14 @@ void gather_boot(const struct facts *facts, struct examination_facts *found)
 
     if (facts->arbiter.state == SOURCE_ANSWERS) {
         examine_directory(boot, arbiter_path(ARBITER_PATH_DURABLE), true);
-        if (!facts->arbiter.has_data_dir)
+        if (facts->arbiter.has_data_dir)
+            examine_version(boot, arbiter_path(ARBITER_PATH_LOCK));
+        else
             examine_daemon(facts, boot, "corosync-qnetd", "COROSYNC_QNETD_OPTIONS",
                            arbiter_path(ARBITER_PATH_LOCK));
     }
+    if (facts->device_unit.known)
+        examine_skipped(boot, "quorate", "QUORATE_SERVE_OPTIONS");
     if (facts->core.state != SOURCE_ANSWERS || geteuid() != 0)
         return;
     if (facts->device.state == SOURCE_ANSWERS) {

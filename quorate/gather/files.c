@@ -110,9 +110,13 @@ bool gather_core_has_process(void)
 static void gather_clock(struct facts *facts)
 {
     struct timex clock = {0};
+    int state;
 
-    facts->clock_is_free = access("/run/systemd/system", F_OK) == 0 && adjtimex(&clock) == TIME_ERROR &&
-                           (clock.status & STA_UNSYNC) != 0;
+    if (access("/run/systemd/system", F_OK) != 0)
+        return;
+    state = adjtimex(&clock);
+    facts->clock_is_unknown = state < 0;
+    facts->clock_is_free = state == TIME_ERROR && (clock.status & STA_UNSYNC) != 0;
 }
 
 static bool starts_at_boot(const char *unit)

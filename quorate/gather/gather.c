@@ -103,6 +103,10 @@ static void test_one_host(const struct facts *facts, struct examination_facts *f
     enum q_err err;
     uint64_t port = ARBITER_PORT_DEFAULT;
 
+    if (facts_explain_blank(host, found->connect_test.why, sizeof(found->connect_test.why))) {
+        found->connect_test.obstacle = OBSTACLE_NAME;
+        return;
+    }
     if (port_text[0] != '\0' && !text_parse_number(port_text, 1, UINT16_MAX, &port)) {
         SAY(found->connect_test.why, "\"%s\" is not a port (1 to 65535).", port_text);
         return;
@@ -383,14 +387,14 @@ static void listen_again(struct facts *facts)
 /* Tests each configured arbiter host in its own process, so that a silent host does not hide the others. */
 static bool test_each_host(const struct facts *facts, struct examination_facts *found)
 {
-    char hosts[FACTS_TEXT_SIZE], *rest = hosts, *failures = found->tested.failures;
+    const char *hosts = facts_conf(facts)->value[CONF_DEVICE_HOST];
+    char host[FACTS_TEXT_SIZE], *failures = found->tested.failures;
     struct connect_test_facts first = {0};
     struct workers workers;
 
     if ((geteuid() != 0 && !facts->certificate.known) || gather_device_has_own_store())
         return true;
-    memcpy(hosts, facts_conf(facts)->value[CONF_DEVICE_HOST], sizeof(hosts));
-    for (const char *host; (host = strtok_r(rest, ", \t", &rest)) != NULL;) {
+    while (device_next_host(&hosts, host, sizeof(host))) {
         found->connect_test = (struct connect_test_facts){0};
         SAY(found->connect_test.host, "%s", host);
         if (!start_slow(&workers, (slow_gatherer *const[]){test_one_host}, 1, facts))
@@ -433,15 +437,15 @@ static size_t list_candidates(const struct facts *facts, struct candidate_facts 
 {
     int version = atoi(settings_get(&facts->core.settings, "quorum.device.net.force_ip_version"));
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM}, *found;
-    char hosts[FACTS_TEXT_SIZE], *rest = hosts;
+    const char *hosts = facts_conf(facts)->value[CONF_DEVICE_HOST];
+    char host[FACTS_TEXT_SIZE];
     size_t count = 0;
 
     if (version == 4)
         hints.ai_family = AF_INET;
     else if (version == 6)
         hints.ai_family = AF_INET6;
-    memcpy(hosts, facts_conf(facts)->value[CONF_DEVICE_HOST], sizeof(hosts));
-    for (const char *host; (host = strtok_r(rest, ", \t", &rest)) != NULL;) {
+    while (device_next_host(&hosts, host, sizeof(host))) {
         if (getaddrinfo(host, NULL, &hints, &found) != 0)
             continue;
         for (const struct addrinfo *at = found; at != NULL && count < FACTS_CANDIDATES_MAX; at = at->ai_next)

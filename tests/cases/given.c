@@ -105,7 +105,7 @@ struct field {
 static const struct field fields[] = {
     FACT(host), FACT(core_is_manual), FACT(key_is_public), FACT(without_real_time), FACT(clock_is_free),
     FACT(purge_copies[0]), FACT(purge_copies[1]), FACT(file.known),
-    FACT(without_locked_memory), FACT(silenced_count), FACT(pacemaker_is_manual),
+    FACT(without_locked_memory), FACT(silenced_count), FACT(pacemaker_is_manual), FACT(clock_is_unknown),
 
     FACT(core.quorate), FACT(core.quorum), FACT(core.expected_votes), FACT(core.waits_for_all),
     FACT(core.counts_votes), FACT(core.auto_tie_breaker), FACT(core.two_node), FACT(core.loopback_name),
@@ -150,6 +150,7 @@ static const struct field fields[] = {
 
     BOOT(BOOT_FILE_INVALID), BOOT(BOOT_KEY_MISSING), BOOT(BOOT_KEY_CHANGED), BOOT(BOOT_NAME), BOOT(BOOT_PORT),
     BOOT(BOOT_DIRECTORY), BOOT(BOOT_HEURISTIC), BOOT(BOOT_PROGRAM), BOOT(BOOT_MASKED), BOOT(BOOT_OPTIONS),
+    BOOT(BOOT_OLD_VERSION), BOOT(BOOT_SKIPPED_LINE),
     FACT(examination.boot.found[BOOT_DIRECTORY][1].subject),
     FACT(examination.boot.found[BOOT_DIRECTORY][1].evidence),
 

@@ -152,7 +152,7 @@ static const char *find_risk_of_return(const struct facts *facts, const struct n
         return "this node's device would not start with this configuration";
     if (settings_differ(facts, &difference))
         return "this node would come back with other settings";
-    for (int i = 0; i < BOOT_PROBLEM_COUNT; i++) {
+    for (int i = 0; i < BOOT_RISK_COUNT; i++) {
         if (facts->examination.boot.found[i][0].evidence[0] != '\0')
             return "this node may not come back as it is now";
     }

@@ -89,6 +89,20 @@ bool check_certificate_expiry(const struct facts *facts, struct finding *f)
 
 /* ---- why the device is not connected ---- */
 
+static void say_how_to_resolve(const struct facts *facts, struct finding *f)
+{
+    char host[FACTS_TEXT_SIZE], blank[FACTS_WHY_SIZE] = "";
+
+    facts_arbiter_host(facts, host);
+    if (!facts_explain_blank(host, blank, sizeof(blank))) {
+        remedy_add(f, "Check the name in corosync.conf, and this node's DNS or /etc/hosts.");
+        return;
+    }
+    words_continue(f->what, sizeof(f->what), blank);
+    remedy_add(f, "Correct host in quorum.device.net.");
+    remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
+}
+
 /* Describes what keeps the device from its arbiter, and adds the matching remedy. */
 static void say_obstacle(const struct facts *facts, enum obstacle obstacle, struct finding *f)
 {
@@ -104,7 +118,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_NAME:
         SAY(f->what, "This node cannot resolve the name of its arbiter, %s.", arbiter);
-        remedy_add(f, "Check the name in corosync.conf, and this node's DNS or /etc/hosts.");
+        say_how_to_resolve(facts, f);
         break;
     case OBSTACLE_DUPLICATE:
         SAY(f->what, "The arbiter, %s, already has a connection with this node's ID.", arbiter);
@@ -188,6 +202,8 @@ static void say_why_not_connected(const struct facts *facts, struct finding *f)
     const struct store_contents *store = &facts->examination.node_store.contents;
     bool is_about_certificates = obstacle == OBSTACLE_NO_CERTIFICATE || obstacle == OBSTACLE_REFUSED;
 
+    if (obstacle == OBSTACLE_NAME && strstr(f->what, facts->examination.connect_test.why) != NULL)
+        return; /* say_how_to_resolve() has said it */
     SAY(f->evidence, "%s",
         is_about_certificates && store->is_unsuitable ? store->problem : facts->examination.connect_test.why);
 }

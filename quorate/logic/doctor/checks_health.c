@@ -320,6 +320,7 @@ static const struct {
     const char *what;
     const char *remedy; /* a printf format for `command`, if that is set */
     const char *command;
+    bool names_subject; /* the format takes the subject instead, quoted for a shell */
     enum remedy_action action;
 } boot_texts[BOOT_PROBLEM_COUNT] = {
     [BOOT_FILE_INVALID] =
@@ -350,11 +351,20 @@ static const struct {
     [BOOT_PROGRAM] = {.what = "A running daemon could not be started again.",
                       .remedy = "Reinstall its package."},
     [BOOT_MASKED] = {.what = "A running daemon would not start at boot.",
-                     .remedy = "Undo that with `systemctl unmask UNIT`."},
+                     .remedy = "Undo that with `systemctl unmask %s`.",
+                     .names_subject = true},
     [BOOT_OPTIONS] =
         {.what = "A daemon would start differently from how it runs now.",
          .remedy = "Undo the change, or restart the daemon now, while you can watch it. Ask `%s` first.",
          .command = "quorate can-stop"},
+    [BOOT_OLD_VERSION] = {.what = "A daemon still runs the version from before an upgrade.",
+                          .remedy = "Restart the daemon, or reboot, one machine at a time. Ask `%s` first.",
+                          .command = "quorate can-stop"},
+    [BOOT_SKIPPED_LINE] = {.what = "A daemon does not get its options, because systemd skips their line.",
+                           .remedy =
+                               "Begin the line with the variable's name, in capitals, and without "
+                               "\"export\" or a byte order mark. Then restart the daemon. Ask `%s` first.",
+                           .command = "quorate can-stop"},
 };
 
 bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t index, struct finding *f)
@@ -366,7 +376,9 @@ bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t i
     SAY(f->subject.name, "%s", found->subject);
     SAY(f->what, "%s", boot_texts[problem].what);
     SAY(f->evidence, "%s.", found->evidence);
-    remedy_add(f, boot_texts[problem].remedy, boot_texts[problem].command);
+    remedy_add(f, boot_texts[problem].remedy,
+               boot_texts[problem].names_subject ? shell_word(found->subject).text
+                                                 : boot_texts[problem].command);
     remedy_act(facts, boot_texts[problem].action, f);
     return true;
 }

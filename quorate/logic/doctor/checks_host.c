@@ -39,6 +39,12 @@ bool check_clock_behind(const struct facts *facts, struct finding *f)
 
 bool check_clock(const struct facts *facts, struct finding *f)
 {
+    if (facts->clock_is_unknown) {
+        SAY(f->what, "It is unknown whether this machine's clock is synchronised, because this process may "
+                     "not call adjtimex.");
+        remedy_add(f, "Run `timedatectl` to see it. If a unit runs quorate, remove ProtectClock from that.");
+        return true;
+    }
     if (!facts->clock_is_free)
         return false;
     SAY(f->what, "This machine's clock is not synchronised: logs of different machines cannot be compared, "

@@ -140,7 +140,19 @@ void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE])
 {
     const char *hosts = facts_conf(facts)->value[CONF_DEVICE_HOST];
 
-    snprintf(host, FACTS_TEXT_SIZE, "%.*s", (int)strcspn(hosts, ", "), hosts);
+    (void)device_next_host(&hosts, host, FACTS_TEXT_SIZE);
+}
+
+bool facts_explain_blank(const char *host, char *text, size_t size)
+{
+    size_t used = strlen(text);
+
+    if (strpbrk(host, " \t") == NULL)
+        return false;
+    snprintf(text + used, size - used, "The host \"%s\" contains a blank. %s", host,
+             strchr(host, '#') != NULL ? "In corosync.conf, a comment needs a line of its own."
+                                       : "Several hosts are separated by commas.");
+    return true;
 }
 
 const struct node_facts *facts_node(const struct core_facts *core, uint32_t id)

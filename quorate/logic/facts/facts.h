@@ -456,6 +456,11 @@ enum boot_problem {
     BOOT_PROGRAM,   /* a running daemon's program cannot be executed */
     BOOT_MASKED,    /* a running daemon's unit is masked */
     BOOT_OPTIONS,   /* a daemon's options have changed since it started */
+    BOOT_RISK_COUNT,
+
+    /* These are found in the same way, but are no reason to put a reboot off. */
+    BOOT_OLD_VERSION = BOOT_RISK_COUNT, /* a daemon's program was replaced after it started */
+    BOOT_SKIPPED_LINE,                  /* systemd skips the line that sets a daemon's options */
     BOOT_PROBLEM_COUNT
 };
 
@@ -514,6 +519,7 @@ struct facts {
     bool without_real_time;        /* corosync runs, at an ordinary priority */
     bool without_locked_memory;    /* corosync runs, and its memory may be swapped out */
     bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
+    bool clock_is_unknown;         /* the kernel refuses to say whether it is */
     /* Our packages' archives from purges that dpkg did not finish. "" marks an unused entry. */
     char purge_copies[FACTS_PURGE_COPIES_MAX][FACTS_TEXT_SIZE];
     struct settings_facts file_settings;
@@ -590,6 +596,12 @@ bool facts_is_encrypted(const struct config_file_facts *conf);
  * report.
  */
 enum obstacle facts_obstacle(const struct facts *facts);
+
+/*
+ * Appends a sentence if one of the arbiter's hosts, as device_next_host() gives it, cannot be a name because it
+ * has a blank. Returns whether it has.
+ */
+bool facts_explain_blank(const char *host, char *text, size_t size);
 
 /* Copies the name or address of the first arbiter in facts_conf(); "" if there is none. */
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE]);

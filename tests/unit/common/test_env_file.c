@@ -18,3 +18,28 @@ TEST(environment_file_is_parsed_as_systemd_does)
         assert_string_equal(value, rows[i][1]);
     }
 }
+
+TEST(an_assignment_that_systemd_skips_is_quoted)
+{
+    static const char *const rows[][2] = {
+        {"export AB=\"-d\"\r\n", "export AB=\"-d\""},
+        {"AB=1\n\r\n  declare -x AB=2", "declare -x AB=2"},
+        {"\xef\xbb\xbf"
+         "AB=1\n",
+         "\xef\xbb\xbf"
+         "AB=1"},
+        {"ab = 1\n", "ab = 1"},
+        {"AB=1\nexport AB\n", NULL},
+        {"export AB=\"\"\n", NULL},
+        {"# export AB=1\n; export AB=1\n\xef\xbb\xbf# AB=1", NULL},
+        {"OLD_AB=1\nC=\"\nexport AB=1\"\nAB =1", NULL},
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
+        char line[32];
+
+        assert_int_equal(env_file_find_skipped(rows[i][0], "AB", line, sizeof(line)), rows[i][1] != NULL);
+        if (rows[i][1] != NULL)
+            assert_string_equal(line, rows[i][1]);
+    }
+}

@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What the doctor gathers on one host, from an arbiter on loopback and from files as people write them."""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+
+import pytest
+
+from lab.one_host import BIN, WORK, sandboxed
+from lab.wait import wait_for
+
+pytestmark = pytest.mark.ci
+
+Path = pathlib.Path
+QUORATE = BIN / "quorate/quorate"
+LOG = WORK / "log"
+OPTIONS = Path("/etc/default/corosync-qnetd")
+
+
+def _report(*wrapper):
+    words = [*wrapper, QUORATE, "doctor", "--format=json", "--timeout=60"]
+    return json.loads(subprocess.run(words, capture_output=True, text=True, check=False).stdout)
+
+
+def _findings(*wrapper):
+    """The text of each finding, by its name."""
+    return {one["name"]: " ".join(map(str, one.values())) for one in _report(*wrapper)["findings"]}
+
+
+@contextlib.contextmanager
+def _arbiter(*words, program=BIN / "corosync-qnetd"):
+    Path("/run/corosync-qnetd").mkdir(exist_ok=True)
+    with LOG.open("w") as log, subprocess.Popen([program, "-f", "-s", "off", *words], stderr=log) as daemon:
+        try:
+            wait_for("the arbiter", lambda: " started, " in LOG.read_text(), 60)
+            yield
+        finally:
+            daemon.terminate()
+
+
+def _pretend_systemd():
+    Path("/run/systemd/system").mkdir(parents=True)
+
+
+@sandboxed
+def test_arbiter_starts_with_stray_words_and_log_and_doctor_quote_them():
+    for words, quoted in (
+        (["-S", "max_handshakes=50,", "enrolment=off"], '"enrolment=off"'),
+        (["\N{EN DASH}l", "127.0.0.1"], '"\N{EN DASH}l" "127.0.0.1"'),
+        (["-S", "max_handshakes=50,,enrolment=off"], '"enrolment=off"'),
+    ):
+        with _arbiter(*words):
+            assert quoted in _findings()["qnetd.options_ignored"]
+            assert quoted in LOG.read_text()
+    with _arbiter("", "-S", "max_handshakes=50,"):
+        assert "qnetd.options_ignored" not in _findings()
+
+
+@sandboxed
+def test_doctor_quotes_a_line_of_options_that_systemd_skips():
+    line = 'export COROSYNC_QNETD_OPTIONS="-l 127.0.0.1"'
+    OPTIONS.write_text(f"# Options\n{line}\n")
+    with _arbiter():
+        assert "options_skipped" not in _findings(), "an init script reads the file with a shell"
+        _pretend_systemd()
+        assert line in _findings()["options_skipped"]
+        OPTIONS.write_text(line.removeprefix("export "))
+        assert "options_skipped" not in _findings()
+
+
+@sandboxed
+def test_doctor_reports_an_old_version_until_the_daemon_is_restarted():
+    installed, new = Path("/var/lib/corosync-qnetd.program"), Path("/var/lib/new")
+
+    def install(extra):
+        shutil.copy(BIN / "corosync-qnetd", new)
+        with new.open("ab") as file:
+            file.write(extra)
+        os.rename(new, installed)
+
+    install(b"")
+    with _arbiter(program=installed):
+        install(b"")
+        assert "old_version" not in _findings(), "the same version was installed again"
+        install(b"another version")
+        assert str(installed) in _findings()["old_version"]
+    with _arbiter(program=installed):
+        assert "old_version" not in _findings()
+
+
+@sandboxed
+def test_clock_whose_state_cannot_be_read_does_not_count_as_synchronised():
+    _pretend_systemd()
+    calls = "?adjtimex,?clock_adjtime,?clock_adjtime64"
+    denied = ["strace", "-f", "-o", "/dev/null", "-e", f"trace={calls}", "-e", f"inject={calls}:error=EPERM"]
+    assert "unknown" in _findings("env", "ASAN_OPTIONS=detect_leaks=0", *denied)["clock"]
+
+
+@sandboxed
+def test_probe_that_was_saved_with_crlf_has_its_first_line_named():
+    probe = Path("/etc/quorate/services-probe")
+    probe.parent.mkdir(exist_ok=True)
+    Path("/etc/corosync/corosync.conf").touch()
+    for first_line in ("#!/bin/sh", "#!/bin/sh -e", "#!/usr/bin/env sh"):
+        probe.write_bytes(f"{first_line}\r\necho '{{}}'\r\n".encode())
+        probe.chmod(0o755)
+        _report()
+        # Without corosync, the doctor does not show the probe's answer. It only saves it for the next command.
+        assert b"its first line ends with a carriage return" in Path("/run/quorate/services").read_bytes()
+
+
+@sandboxed
+def test_doctor_does_not_take_a_host_with_a_comment_for_the_host_alone():
+    Path("/etc/corosync/corosync.conf").write_text(
+        "totem {\ncluster_name: alpha\n}\nquorum {\ndevice {\nmodel: net\nnet {\n"
+        "tls: off\nhost: 127.0.0.1 # the NAS\n}\n}\n}\n"
+    )
+    with _arbiter():
+        assert '"127.0.0.1 # the NAS" contains a blank' in _findings()["test_connection"]
