@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/shell_word.h"
 #include "common/os/arbiter_paths.h"
 
 /*
@@ -51,7 +52,7 @@ enum q_err data_dir_check(bool may_be_new, struct q_failure *why)
         return Q_OK;
     return q_fail(why, Q_ERR_NOT_FOUND,
                   "There is no arbiter in %s. To create one, run quorate arbiter --data %s.", directory,
-                  directory);
+                  shell_word(directory).text);
 }
 
 enum q_err data_dir_create(struct q_failure *why)

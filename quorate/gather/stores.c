@@ -135,6 +135,15 @@ static void read_contents(const struct question *question, struct store_contents
     q_buf_fini(&out);
 }
 
+/* Adds a path to the arguments of a command. If it does not fit, it is left out: a part is another path. */
+static void list_path(char list[FACTS_WHY_SIZE], const char *path)
+{
+    struct shell_word word = shell_word(path);
+
+    if (strlen(list) + strlen(" ") + strlen(word.text) < FACTS_WHY_SIZE)
+        words_add(list, FACTS_WHY_SIZE, " %s", word.text);
+}
+
 static void examine(const struct question *question, struct store_facts *store)
 {
     static const char *const secrets[] = {"",
@@ -152,7 +161,7 @@ static void examine(const struct question *question, struct store_facts *store)
     for (size_t i = 0; i < ARRAY_COUNT(secrets); i++) {
         if (stat(certs_path(question->place.dir, secrets[i], path), &st) == 0 &&
             ((st.st_mode & S_IWOTH) != 0 || (!S_ISDIR(st.st_mode) && (st.st_mode & S_IROTH) != 0)))
-            SAY(store->exposed, " %s", path);
+            list_path(store->exposed, path);
     }
     read_contents(question, &store->contents);
 }
@@ -183,7 +192,7 @@ static void note_if_unreadable(const char *path, const struct passwd *user, stru
     if (st.st_uid != user->pw_uid)
         bit >>= st.st_gid == user->pw_gid ? 3 : 6;
     if ((st.st_mode & bit) == 0)
-        SAY(found->unreadable, " %s", path);
+        list_path(found->unreadable, path);
 }
 
 static void find_unreadable(const char *dir, const struct arbiter_facts *arbiter, struct access_facts *found)

@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from lab.one_host import BIN, WORK, sandboxed
+from lab.one_host import BIN, WORK, run, sandboxed
 from lab.wait import wait_for
 
 pytestmark = pytest.mark.ci
@@ -121,3 +121,17 @@ def test_doctor_does_not_take_a_host_with_a_comment_for_the_host_alone():
     )
     with _arbiter():
         assert '"127.0.0.1 # the NAS" contains a blank' in _findings()["test_connection"]
+
+
+@sandboxed
+def test_printed_commands_work_for_a_data_directory_with_a_blank():
+    data = WORK / "my arbiter; $(false)"
+    data.mkdir()
+    assert f"--data '{data}'" in run(QUORATE, "--data", data, status=3)
+    environment = {**os.environ, "QUORATE_DATA": str(data)}
+    run(BIN / "corosync-qnetd-certutil", "-i", "--pem", env=environment)
+    run("chmod", "-R", "o+r", data)
+    wrapper = ["env", f"QUORATE_DATA={data}"]
+    finding = next(one for one in _report(*wrapper)["findings"] if one["name"] == "private_keys")
+    run("sh", "-ec", finding["remedy_parts"][1])
+    assert "private_keys" not in _findings(*wrapper)

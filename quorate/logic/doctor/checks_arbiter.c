@@ -153,7 +153,7 @@ static void say_how_to_end_wait(const struct cluster_facts *cluster, struct find
         remedy_add(f,
                    "Only if you have seen for yourself that the missing nodes are off, run "
                    "`corosync-qnetd-tool --confirm-off %" PRIu32 " -c %s` here.",
-                   fields_number(cause->line, "peers"), words_shell(cluster->name).text);
+                   fields_number(cause->line, "peers"), shell_word(cluster->name).text);
 }
 
 bool check_clusters_without_vote(const struct facts *facts, struct finding *f)

@@ -47,12 +47,26 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* Adds a command for the parent of the store that is inaccessible, if any. It comes first in the list. */
+static void add_parent(const struct access_facts *access, const char *directory, struct words *command)
+{
+    for (const char *slash = directory; *slash != '\0' && (slash = strchr(slash + 1, '/')) != NULL;) {
+        struct words parent = {0}, entry = {0}, list = {0};
+
+        SAY(parent.text, "%.*s", (int)(slash - directory), directory);
+        SAY(entry.text, " %s ", shell_word(parent.text).text);
+        SAY(list.text, "%s ", access->unreadable);
+        if (text_starts_with(list.text, entry.text))
+            SAY(command->text, " && chmod a+x %s", shell_word(parent.text).text);
+    }
+}
+
 bool check_arbiter_access(const struct facts *facts, struct finding *f)
 {
     const struct access_facts *access = &facts->examination.arbiter_access;
     const struct store_facts *store = &facts->examination.arbiter_store;
-    size_t first_length = strcspn(access->unreadable + 1, " ");
-    char above[FACTS_TEXT_SIZE] = "";
+    struct shell_word directory = shell_word(store->directory);
+    struct words above = {0};
 
     if (access->lacks_user)
         SAY(f->what, "The arbiter's user, coroqnetd, does not exist.");
@@ -60,11 +74,9 @@ bool check_arbiter_access(const struct facts *facts, struct finding *f)
         SAY(f->what, "The arbiter's user, coroqnetd, cannot read%s.", access->unreadable);
     else
         return false;
-    /* If a parent of the store is inaccessible, it comes first in the list. Add a command to fix it too. */
-    if (!access->lacks_user && first_length < strlen(store->directory))
-        SAY(above, " && chmod a+x %.*s", (int)first_length, access->unreadable + 1);
+    add_parent(access, store->directory, &above);
     remedy_add(f, "Run `%schgrp -R coroqnetd %s && chmod -R g+rX %s%s`.",
-               access->lacks_user ? "systemd-sysusers && " : "", store->directory, store->directory, above);
+               access->lacks_user ? "systemd-sysusers && " : "", directory.text, directory.text, above.text);
     return true;
 }
 

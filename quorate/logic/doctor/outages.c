@@ -190,7 +190,7 @@ static void add_outage(const struct facts *facts, enum service_cause cause, stru
 static void say_how_to_make_available(const struct facts *facts, const struct services_node *node,
                                       struct finding *f)
 {
-    struct words name = words_shell(node->name);
+    struct shell_word name = shell_word(node->name);
     bool is_proxmox = facts->proxmox.is_here;
 
     if (node->reason == REASON_STANDBY)
@@ -246,9 +246,9 @@ void say_how_to_fence(const char *node, struct finding *f)
     remedy_add(f,
                "Fix the fence device. Or switch %s off yourself, and only then run `stonith_admin --confirm "
                "%s`: if it is still running, that can destroy data.",
-               node, words_shell(node).text);
+               node, shell_word(node).text);
     SAY(f->short_remedy, "Switch %s off yourself, and only then run `stonith_admin --confirm %s`.", node,
-        words_shell(node).text);
+        shell_word(node).text);
 }
 
 static bool is_unfenceable(const struct facts *facts, const struct service *issue)
@@ -292,7 +292,7 @@ bool check_cannot_fence(const struct facts *facts, struct finding *f)
     remedy_add(f,
                "Check the devices' host lists and location constraints, until `stonith_admin --list %s` "
                "shows one on another node.",
-               words_shell(node->name).text);
+               shell_word(node->name).text);
     return true;
 }
 
@@ -305,7 +305,7 @@ static const char *node_of(const struct facts *facts, const struct service *issu
 
 static void say_how_to_recover(const struct facts *facts, const struct service *issue, struct finding *f)
 {
-    struct words name = words_shell(issue->name);
+    struct shell_word name = shell_word(issue->name);
 
     if (facts->proxmox.is_here) {
         remedy_add(f,
@@ -370,7 +370,7 @@ static void say_overdue(const struct facts *facts, const struct service *issue, 
         remedy_add(f,
                    "If that shows it as running, Pacemaker has forgotten the failure: run `crm_resource "
                    "--refresh -r %s`.",
-                   words_shell(issue->name).text);
+                   shell_word(issue->name).text);
     if (awaited == SERVICES_NO_INDEX ||
         findings_is_silenced(facts, findings_check_name(CHECK_SERVICE_PENDING),
                              report->summaries[awaited].name))
@@ -512,7 +512,7 @@ static void say_stays_failed(const struct facts *facts, const struct service *in
     remedy_add(
         f,
         "Pacemaker may still show it as running. Fix the cause, and then run `crm_resource --refresh -r %s`.",
-        words_shell(name).text);
+        shell_word(name).text);
 }
 
 bool check_service_failing(const struct facts *facts, struct finding *f)

@@ -188,7 +188,7 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
         SAY(rescue->text,
             "This node runs upstream's device. On the arbiter, run corosync-qnetd-tool -c %s --confirm-off "
             "ID for each of these IDs:%s.",
-            words_shell(core->running.value[CONF_CLUSTER_NAME]).text, rescue->ids);
+            shell_word(core->running.value[CONF_CLUSTER_NAME]).text, rescue->ids);
     } else if (member_votes >= core->quorum || facts_vote_lasts_s(device) == WIRE_FOREVER_S) {
         SAY(rescue->text, "This node has the votes that it needs, and there is no arbiter to tell.");
     } else if (!all_missing_are_named(core, named)) {

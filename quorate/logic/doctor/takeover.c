@@ -146,7 +146,7 @@ bool check_no_takeover(const struct facts *facts, struct finding *f)
     SAY(f->title, "%s %s not fail over", words_name(issue->name).text, is_doubt(issue) ? "might" : "would");
     SAY(f->what, "If %s failed, %s", node->name, why.text);
     if (issue->cause == CAUSE_SCHEDULER)
-        remedy_add(f, "Run `crm_simulate -LSs --node-fail %s` to see why.", words_shell(node->name).text);
+        remedy_add(f, "Run `crm_simulate -LSs --node-fail %s` to see why.", shell_word(node->name).text);
     else if (issue->cause == CAUSE_MAYBE_SCORE)
         remedy_add(f, "Try a failover, or let the clone run an instance on another node too.");
     else

@@ -298,7 +298,7 @@ struct store_contents {
 /* The certificate store of this node, or of the arbiter on this host. */
 struct store_facts {
     char directory[FACTS_TEXT_SIZE];
-    /* The paths of the private keys that all users can access, each preceded by a space. */
+    /* The paths of the private keys that all users can access, each as a shell word after a space. */
     char exposed[FACTS_WHY_SIZE];
     struct store_contents contents;
 };
@@ -306,7 +306,7 @@ struct store_facts {
 /* What keeps the arbiter's user, coroqnetd, from reading its certificates. */
 struct access_facts {
     bool lacks_user; /* the user does not exist */
-    /* The paths that the user cannot read, each preceded by a space. */
+    /* The paths that the user cannot read, each as a shell word after a space. */
     char unreadable[FACTS_WHY_SIZE];
 };
 

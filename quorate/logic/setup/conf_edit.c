@@ -7,6 +7,7 @@
 
 #include "common/base/array.h"
 #include "common/base/conf_reader.h"
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 
@@ -379,7 +380,7 @@ static enum q_err refuse_other_arbiter(const char *host, uint64_t port, struct q
         why, Q_ERR_BUSY,
         "This cluster already has an arbiter: %s, port %" PRIu64
         ". To move to a different one, add --replace. If you mean the same one, run: quorate join %s%s",
-        host, port, host, option);
+        host, port, shell_word(host).text, option);
 }
 
 static enum q_err update_device(const struct layout *layout, const struct conf_request *request,
