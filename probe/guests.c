@@ -6,6 +6,7 @@
  */
 #include "probe/guests.h"
 
+#include <glob.h>
 #include <limits.h>
 
 #include "common/base/services_report.h"
@@ -114,6 +115,16 @@ static void apply_rules(const struct cluster *cluster, struct guest *guest)
 
 /* ---- disks and devices ---- */
 
+/* Returns whether this node has an OSD or a monitor of cephadm, which leaves no trace in /etc/pve. */
+static bool has_cephadm(void)
+{
+    glob_t found = {0};
+    bool is_found = glob("/var/lib/ceph/*-*-*/{osd,mon}.*", GLOB_BRACE, NULL, &found) == 0;
+
+    globfree(&found);
+    return is_found;
+}
+
 const char *guests_node_storage(void)
 {
     json_t *storages = guests_read_sections(PROXMOX "/storage.cfg"), *storage;
@@ -125,7 +136,7 @@ const char *guests_node_storage(void)
         has_drbd |= has(storage, "type", "drbd");
     }
     json_decref(storages);
-    if (file_may_exist(PROXMOX "/ceph.conf"))
+    if (file_may_exist(PROXMOX "/ceph.conf") || has_cephadm())
         return has_drbd ? "Ceph and DRBD" : "Ceph";
     return has_drbd ? "DRBD" : NULL;
 }

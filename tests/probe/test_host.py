@@ -52,3 +52,18 @@ def test_only_diskless_sbd_resets_a_node_whose_pacemaker_ignores_quorum():
         pathlib.Path("/etc/default/sbd").write_text(settings)
         answer = _ask(**{"no-quorum-policy": "ignore"})
         assert (answer["without_quorum"], answer["quorum_ignored"]) == (fate, True)
+
+
+@sandboxed
+def test_daemons_of_cephadm_count_as_storage_on_a_node_of_proxmox():
+    def storage():
+        return json.loads(run(BIN / "probe/quorate-services")).get("node_storage")
+
+    pathlib.Path("/etc/pve").mkdir()
+    for name in (".members", ".vmlist"):
+        pathlib.Path("/etc/pve", name).write_text("{}")
+    cluster = pathlib.Path("/var/lib/ceph/5b1f0c1e-7a52-11ef-9d3c-525400123456")
+    (cluster / "crash.n1").mkdir(parents=True)
+    assert storage() is None
+    (cluster / "osd.3").mkdir()
+    assert storage() == "Ceph"
