@@ -74,7 +74,10 @@ static void take_text(const json_t *object, const char *key, char *shown, size_t
     copy_text(q_json_string(object, key), shown, size);
 }
 
-/* Sends a request, and returns the JSON answer or NULL. *state says whether the arbiter answered at all. */
+/*
+ * Sends a request, and returns the JSON answer or NULL. *state says whether the arbiter reacted at all. That
+ * includes hanging up, as it does when it has too many callers.
+ */
 static json_t *ask(const char *request, uint64_t timeout_ms, enum source *state)
 {
     struct control_answer answer;
@@ -319,6 +322,8 @@ static void read_upstream(uint64_t timeout_ms, struct arbiter_facts *arbiter)
     q_buf_append_u8(&answer.body, '\0');
     if (answer.outcome != CONTROL_OK || answer.body.failed) {
         arbiter->state = SOURCE_SILENT;
+        /* It has reacted to the first request, so it is not hung. But it may have exited since. */
+        arbiter->is_busy = answer.outcome != CONTROL_CANNOT_CONNECT;
     } else {
         char *body = (char *)answer.body.data + answer.body.start;
 
@@ -405,11 +410,15 @@ void gather_arbiter(struct facts *facts)
                   sizeof(arbiter->etcd_problem));
         take_text(json_object_get(status, "group"), "warning", arbiter->group_warning,
                   sizeof(arbiter->group_warning));
-        if (!read_clusters(facts->timeout_ms, arbiter) && arbiter->state == SOURCE_ANSWERS)
+        if (!read_clusters(facts->timeout_ms, arbiter) && arbiter->state != SOURCE_ABSENT &&
+            arbiter->state != SOURCE_DENIED) {
             arbiter->state = SOURCE_SILENT; /* do not present a partial list as complete */
+            arbiter->is_busy = true;
+        }
     } else if (arbiter->state == SOURCE_ANSWERS) {
         read_upstream(facts->timeout_ms, arbiter);
     }
+    arbiter->is_set_up = arbiter->is_set_up || arbiter->is_busy;
     json_decref(status);
     served_assess(arbiter);
     for (uint32_t i = 0; i < arbiter->cluster_count; i++) {

@@ -122,5 +122,6 @@ void gather_device(struct facts *facts)
     } else if (answer.outcome == CONTROL_REFUSED) {
         facts->device.state = SOURCE_ANSWERS; /* the device is still waiting for its configuration */
     }
+    facts->device.is_busy = answer.outcome == CONTROL_NO_REPLY;
     control_answer_fini(&answer);
 }

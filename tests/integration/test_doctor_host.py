@@ -6,7 +6,9 @@ import json
 import os
 import pathlib
 import shutil
+import socketserver
 import subprocess
+import threading
 
 import pytest
 
@@ -21,14 +23,14 @@ LOG = WORK / "log"
 OPTIONS = Path("/etc/default/corosync-qnetd")
 
 
-def _report(*wrapper):
-    words = [*wrapper, QUORATE, "doctor", "--format=json", "--timeout=60"]
+def _report(*wrapper, timeout_s=60):
+    words = [*wrapper, QUORATE, "doctor", "--format=json", f"--timeout={timeout_s}"]
     return json.loads(subprocess.run(words, capture_output=True, text=True, check=False).stdout)
 
 
-def _findings(*wrapper):
+def _findings(*wrapper, **options):
     """The text of each finding, by its name."""
-    return {one["name"]: " ".join(map(str, one.values())) for one in _report(*wrapper)["findings"]}
+    return {one["name"]: " ".join(map(str, one.values())) for one in _report(*wrapper, **options)["findings"]}
 
 
 @contextlib.contextmanager
@@ -135,3 +137,29 @@ def test_printed_commands_work_for_a_data_directory_with_a_blank():
     finding = next(one for one in _report(*wrapper)["findings"] if one["name"] == "private_keys")
     run("sh", "-ec", finding["remedy_parts"][1])
     assert "private_keys" not in _findings(*wrapper)
+
+
+@pytest.mark.parametrize(
+    "answers,hangs_up,verdict", [(False, True, "is busy"), (True, False, "is busy"), (False, False, "is hung")]
+)
+@sandboxed
+def test_only_an_arbiter_that_does_not_react_at_all_is_called_hung(answers, hangs_up, verdict):
+    """A stand-in for an arbiter that turns callers away, is slow with its list of clusters, or does nothing."""
+
+    class Handler(socketserver.StreamRequestHandler):
+        def handle(self):
+            if answers and self.rfile.readline().startswith(b"status"):
+                self.wfile.write(b"OK\n{}\n")
+            elif not hangs_up:
+                self.rfile.read()
+
+    Path("/etc/corosync/qnetd/nssdb").mkdir(parents=True)
+    Path("/etc/corosync/qnetd/nssdb/cert9.db").touch()
+    Path("/run/corosync-qnetd").mkdir()
+    with socketserver.ThreadingUnixStreamServer("/run/corosync-qnetd/corosync-qnetd.sock", Handler) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            finding = _findings(timeout_s=3)["arbiter_daemon"]
+        finally:
+            server.shutdown()
+    assert verdict in finding and ("restart" in finding) == (verdict == "is hung")

@@ -2,7 +2,7 @@
 /*
  * The doctor's checks. Each one returns true if it has found something, and then fills in the texts of the
  * finding, which start empty. The name and severity come from the table in findings.c, though a check may
- * raise the severity. A check of nodes, services or clusters is called once for each, with f->subject set.
+ * change the severity. A check of nodes, services or clusters is called once for each, with f->subject set.
  * A check of a file names its subject itself.
  */
 #ifndef QUORATE_QUORATE_CHECKS_H
@@ -17,6 +17,10 @@
 #define DO_NOT_RESTART                                                                                       \
     "While the arbiter is away, do not reboot this node, or restart corosync or corosync-qdevice on it: it " \
     "would lose the vote."
+
+/* The remedy for a daemon that works, but has too many callers to answer this one. */
+#define ASK_LESS_OFTEN                                                                                       \
+    "Try again, perhaps with a longer --timeout. If this persists, run fewer status commands at once."
 
 typedef bool check_function(const struct facts *facts, struct finding *f);
 

@@ -19,6 +19,10 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
     if (arbiter->state == SOURCE_DENIED) {
         SAY(f->what, "Only root may ask the arbiter, so nothing is known about its clusters.");
         remedy_add(f, facts->proxmox.is_here ? "Run this command as root." : "Run this command with sudo.");
+    } else if (arbiter->is_busy) {
+        f->severity = SEVERITY_WARNING;
+        SAY(f->what, "The arbiter on this host runs, but is busy, so the state of its clusters is unknown.");
+        remedy_add(f, ASK_LESS_OFTEN);
     } else if (arbiter->state == SOURCE_SILENT) {
         SAY(f->what, "The arbiter on this host, corosync-qnetd, does not answer: it is hung, or this machine "
                      "is overloaded.");

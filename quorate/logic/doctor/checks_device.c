@@ -225,6 +225,11 @@ bool check_device(const struct facts *facts, struct finding *f)
     if (!facts_device_is_configured(facts) || facts->device.state == SOURCE_ANSWERS ||
         facts->device.state == SOURCE_DENIED)
         return false;
+    if (facts->device.is_busy) {
+        SAY(f->what, "corosync-qdevice runs on this node, but is busy, so its state is unknown.");
+        remedy_add(f, ASK_LESS_OFTEN);
+        return true;
+    }
     if (own != NULL && own->has_device_vote) {
         SAY(f->what,
             "corosync-qdevice does not answer, but corosync still counts the arbiter's vote on this node.");

@@ -198,6 +198,7 @@ struct device_rules {
 /* The quorum device on this node. */
 struct device_facts {
     enum source state;
+    bool is_busy; /* with SOURCE_SILENT: the device is not hung, because it has turned us away */
     struct conditions_facts conditions;
     bool is_ours;   /* false for upstream's device, or if there is no status */
     bool has_rules; /* `rules` is valid; see facts_device_rules() */
@@ -373,6 +374,8 @@ struct cluster_facts {
 /* The arbiter on this host, if there is one. */
 struct arbiter_facts {
     enum source state;
+    /* With SOURCE_SILENT: the arbiter is not hung, because it has turned us away, or has answered in part. */
+    bool is_busy;
     struct conditions_facts conditions;
     bool is_set_up; /* this host has an arbiter's certificates, or an arbiter's files that we may not read */
     /* The arbiter stopped cleanly while this command was watching. */

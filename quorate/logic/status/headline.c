@@ -217,7 +217,7 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
     const struct finding *worst = NULL;
     bool is_serious = findings_worst(findings) == SEVERITY_PROBLEM;
 
-    if (arbiter->state == SOURCE_DENIED) {
+    if (arbiter->state == SOURCE_DENIED || arbiter->is_busy) {
         headline->state = HEADLINE_UNKNOWN;
         SAY(headline->text, "The state of the arbiter is unknown");
         return;
