@@ -16,8 +16,8 @@
 void env_file_get(const char *text, const char *name, char *value, size_t size);
 
 /*
- * Finds a line that is meant to give `name` a value, but does not: it has "export" or a byte order mark before
- * the name, or spells it in another case. Copies the first such line, truncated to fit `size`.
+ * Finds a line that is meant to give `name` a value, but does not: it has "export" or a byte order mark
+ * before the name, or spells it in another case. Copies the first such line, truncated to fit `size`.
  */
 bool env_file_find_skipped(const char *text, const char *name, char *line, size_t size);
 

@@ -53,8 +53,8 @@ enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const cha
                             const char *ca_file, struct q_failure *why);
 
 /*
- * Sets a condition if the command line had words that were not used. Upstream's daemons start in spite of such
- * words, so ours must too. Call it once the log is open; daemon_main() does.
+ * Sets a condition if the command line had words that were not used. Upstream's daemons start in spite of
+ * such words, so ours must too. Call it once the log is open; daemon_main() does.
  */
 void daemon_report_ignored_options(void);
 

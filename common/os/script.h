@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Explains why a script that the administrator has written does not start. */
+/*
+ * Explains why a script that the administrator has written does not start. The callers are those that run
+ * probes, hooks and heuristics. It blocks on the disk, keeps no state, and returns constant texts.
+ */
 #ifndef QUORATE_COMMON_OS_SCRIPT_H
 #define QUORATE_COMMON_OS_SCRIPT_H
 

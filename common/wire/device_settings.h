@@ -25,8 +25,8 @@ bool device_parse_tls(const char *text, enum device_tls *tls);
 bool device_parse_heuristics_mode(const char *text, enum heuristics_mode *mode);
 
 /*
- * Copies the next of the arbiter's hosts, truncated to fit `size`, and advances *list. Returns false after the
- * last. Only commas separate hosts. Blanks around a host are dropped, but blanks inside it are not.
+ * Copies the next of the arbiter's hosts, truncated to fit `size`, and advances *list. Returns false after
+ * the last. Only commas separate hosts. Blanks around a host are dropped, but blanks inside it are not.
  */
 bool device_next_host(const char **list, char *host, size_t size);
 

@@ -601,8 +601,8 @@ bool facts_is_encrypted(const struct config_file_facts *conf);
 enum obstacle facts_obstacle(const struct facts *facts);
 
 /*
- * Appends a sentence if one of the arbiter's hosts, as device_next_host() gives it, cannot be a name because it
- * has a blank. Returns whether it has.
+ * Appends a sentence if one of the arbiter's hosts, as device_next_host() gives it, cannot be a name because
+ * it has a blank. Returns whether it has.
  */
 bool facts_explain_blank(const char *host, char *text, size_t size);
 

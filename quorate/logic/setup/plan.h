@@ -21,7 +21,8 @@ struct plan {
 /*
  * Works out what a change would do. `conf` has the values of the new file. Appends to `out` what the cluster
  * will survive, and any warnings. Fails with Q_ERR_INVALID if the change would cost quorum permanently, or
- * cause split brain, or make fencing by SBD unsafe. `why` then says what to do instead. Precondition: corosync answers and counts votes.
+ * cause split brain, or make fencing by SBD unsafe. `why` then says what to do instead. Precondition:
+ * corosync answers and counts votes.
  */
 enum q_err plan_make(const struct facts *facts, enum conf_action action, const struct config_file_facts *conf,
                      struct plan *plan, struct q_buf *out, struct q_failure *why);
