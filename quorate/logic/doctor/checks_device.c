@@ -103,6 +103,22 @@ static void say_how_to_resolve(const struct facts *facts, struct finding *f)
     remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
 }
 
+static void say_settings(const struct facts *facts, const char *arbiter, struct finding *f)
+{
+    uint32_t max_nodes = fields_number(facts->device.cause.line, "max_nodes");
+
+    if (max_nodes != 0) {
+        SAY(f->what, "The arbiter, %s, allows at most %u nodes in a cluster.", arbiter, (unsigned)max_nodes);
+        remedy_add(f, "Raise that with -S max_nodes_per_cluster=NUMBER in /etc/default/corosync-qnetd on the "
+                      "arbiter's host, and restart the arbiter.");
+        return;
+    }
+    SAY(f->what, "This node can reach its arbiter, %s, but corosync-qdevice is not connected to it.",
+        arbiter);
+    remedy_add(f, "If this persists, `journalctl -u corosync-qdevice -n 30` shows why. All nodes need "
+                  "the same algorithm and tie_breaker in quorum.device.net.");
+}
+
 /* Describes what keeps the device from its arbiter, and adds the matching remedy. */
 static void say_obstacle(const struct facts *facts, enum obstacle obstacle, struct finding *f)
 {
@@ -121,11 +137,10 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         say_how_to_resolve(facts, f);
         break;
     case OBSTACLE_DUPLICATE:
-        SAY(f->what, "The arbiter, %s, already has a connection with this node's ID.", arbiter);
-        remedy_add(f,
-                   "After a crash, the old connection times out within seconds. Otherwise a copy of this "
-                   "node is running: `corosync-qnetd-tool -l` on the arbiter's host shows the address that "
-                   "is connected.");
+        SAY(f->what, "The arbiter, %s, has another machine with this node's ID.", arbiter);
+        remedy_add(f, "After a crash, the old connection times out within seconds. Otherwise this machine or "
+                      "the other is a copy. For the addresses, see the arbiter's log, and "
+                      "`corosync-qnetd-tool -l` on its host.");
         break;
     case OBSTACLE_PORT:
         SAY(f->what, "This node finds no arbiter at %s.", arbiter);
@@ -177,10 +192,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         say_how_to_enrol(facts, f);
         break;
     case OBSTACLE_SETTINGS:
-        SAY(f->what, "This node can reach its arbiter, %s, but corosync-qdevice is not connected to it.",
-            arbiter);
-        remedy_add(f, "If this persists, `journalctl -u corosync-qdevice -n 30` shows why. All nodes need "
-                      "the same algorithm and tie_breaker in quorum.device.net.");
+        say_settings(facts, arbiter, f);
         break;
     case OBSTACLE_UNKNOWN:
         SAY(f->what, "This node is not connected to its arbiter, %s.", arbiter);
