@@ -580,10 +580,17 @@ static bool read_valid(json_t *root, struct services_report *report, char proble
 
 void services_decode(const void *text, size_t size, struct services_report *report)
 {
-    json_t *root = json_loadb(text, size, 0, NULL);
+    json_error_t error;
+    json_t *root = json_loadb(text, size, 0, &error);
     char problem[SERVICES_TEXT_SIZE] = "";
 
     clear_counts(report);
+    if (root == NULL) {
+        snprintf(report->problem, sizeof(report->problem),
+                 "The services probe printed no valid JSON object (line %d: %s).", error.line, error.text);
+        printable_disarm(report->problem, strlen(report->problem), false);
+        return;
+    }
     if (!has_right_types(root, problem) || !read_valid(root, report, problem)) {
         clear_counts(report);
         read_essentials(root, report);

@@ -75,10 +75,10 @@ static void take_text(const json_t *object, const char *key, char *shown, size_t
 }
 
 /*
- * Sends a request, and returns the JSON answer or NULL. *state says whether the arbiter reacted at all. That
- * includes hanging up, as it does when it has too many callers.
+ * Sends a request, and returns the JSON answer or NULL. *state says whether the arbiter answered at all.
+ * Unless `is_busy` is NULL, it says whether the arbiter hung up, as it does when it has too many callers.
  */
-static json_t *ask(const char *request, uint64_t timeout_ms, enum source *state)
+static json_t *ask(const char *request, uint64_t timeout_ms, enum source *state, bool *is_busy)
 {
     struct control_answer answer;
     size_t budget = CONTROL_JSON_BUDGET;
@@ -87,8 +87,12 @@ static json_t *ask(const char *request, uint64_t timeout_ms, enum source *state)
     control_ask(ARBITER_SOCKET, request, strlen(request), timeout_ms, &answer);
     if (answer.outcome == CONTROL_CANNOT_CONNECT)
         *state = answer.is_denied ? SOURCE_DENIED : SOURCE_ABSENT;
+    else if (answer.outcome == CONTROL_TIMED_OUT || answer.outcome == CONTROL_NO_REPLY)
+        *state = SOURCE_SILENT;
     else
-        *state = answer.outcome == CONTROL_TIMED_OUT ? SOURCE_SILENT : SOURCE_ANSWERS;
+        *state = SOURCE_ANSWERS;
+    if (is_busy != NULL)
+        *is_busy = answer.outcome == CONTROL_NO_REPLY;
     if (answer.outcome == CONTROL_OK)
         value = control_json(&answer, &budget);
     control_answer_fini(&answer);
@@ -155,7 +159,7 @@ static bool read_clusters(uint64_t timeout_ms, struct arbiter_facts *arbiter)
 
         snprintf(request, sizeof(request), "overview offset %" JSON_INTEGER_FORMAT " limit %d\n", offset,
                  PAGE_SIZE);
-        page = ask(request, timeout_ms, &arbiter->state);
+        page = ask(request, timeout_ms, &arbiter->state, NULL);
         if (page == NULL)
             return false;
         json_array_foreach(json_object_get(page, "clusters"), index, one)
@@ -184,7 +188,7 @@ static bool read_entries(const struct facts *facts, struct history *history)
     if (last_read == facts->arbiter.newest_entry)
         return true;
     snprintf(request, sizeof(request), "decisions since %" PRIu64 " json\n", last_read);
-    answer = ask(request, facts->timeout_ms, &state);
+    answer = ask(request, facts->timeout_ms, &state, NULL);
     if (answer == NULL)
         return false;
     json_array_foreach(json_object_get(answer, "decisions"), index, one)
@@ -377,7 +381,7 @@ static bool is_store_closed(void)
 void gather_arbiter(struct facts *facts)
 {
     struct arbiter_facts *arbiter = &facts->arbiter;
-    json_t *status = ask("status json\n", facts->timeout_ms, &arbiter->state);
+    json_t *status = ask("status json\n", facts->timeout_ms, &arbiter->state, &arbiter->is_busy);
     static bool has_run;
     char path[CERTS_PATH_SIZE];
 

@@ -114,7 +114,11 @@ void gather_device(struct facts *facts)
         facts->device.state = SOURCE_ABSENT;
         return;
     }
-    control_ask(DEVICE_SOCKET, request, sizeof(request) - 1, 2 * facts->timeout_ms, &answer);
+    /*
+     * The caller ends this process after timeout_ms. Wait longer than that for an answer, but give up on a
+     * device that turns us away, which takes half of this time, early enough to say so.
+     */
+    control_ask(DEVICE_SOCKET, request, sizeof(request) - 1, facts->timeout_ms * 3 / 2, &answer);
     if (answer.outcome == CONTROL_OK && read_answer(&answer, &facts->device)) {
         facts->device.state = SOURCE_ANSWERS;
     } else if (answer.outcome == CONTROL_CANNOT_CONNECT) {

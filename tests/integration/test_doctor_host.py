@@ -163,3 +163,14 @@ def test_only_an_arbiter_that_does_not_react_at_all_is_called_hung(answers, hang
         finally:
             server.shutdown()
     assert verdict in finding and ("restart" in finding) == (verdict == "is hung")
+
+
+@pytest.mark.parametrize("program", ["corosync-qdevice", "corosync-core"])
+@sandboxed
+def test_daemons_of_a_node_log_a_stray_word_too(program):
+    """Without a configuration, neither gets any further."""
+    with LOG.open("w") as log, subprocess.Popen([BIN / program, "-f", "\N{EN DASH}d"], stderr=log) as daemon:
+        try:
+            wait_for("the warning", lambda: '"\N{EN DASH}d"' in LOG.read_text(), 60)
+        finally:
+            daemon.terminate()

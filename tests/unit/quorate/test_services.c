@@ -92,6 +92,8 @@ TEST(invalid_probe_output_is_reported_and_keeps_only_a_valid_weight)
         assert_int_equal(facts.services.has_weight, text_starts_with(answers[i], "{'weight': 1, "));
         assert_int_equal(facts.services.service_count, 0);
     }
+    given("{\n'weight': 1,\n}");
+    assert_contains(facts.services.problem, "line 3");
     given("{'weight': 0, 'new': [], 'manager': 'a\\u001b'}");
     assert_true(facts.services.has_weight);
     assert_null(strchr(facts.services.manager, '\033'));
