@@ -18,6 +18,7 @@
 
 #include "certs/logic/conf_value.h"
 #include "common/base/array.h"
+#include "common/base/conf_reader.h"
 #include "common/base/env_file.h"
 #include "common/base/hash.h"
 #include "common/base/printable.h"
@@ -298,6 +299,25 @@ static void examine_directory(struct boot_facts *boot, const char *path, bool is
 
 /* ---- corosync ---- */
 
+/* Reports the first syntax error in corosync.conf with its line, and returns whether there is one. */
+static bool report_syntax_error(struct boot_facts *boot)
+{
+    struct conf_reader reader;
+    enum conf_event event;
+    size_t size;
+    const char *text = read_file(COROSYNC_CONF, &size);
+
+    if (text == NULL)
+        return false;
+    conf_reader_init(&reader, text, size);
+    do
+        event = conf_reader_next(&reader);
+    while (event != CONF_EVENT_END_OF_TEXT && event != CONF_EVENT_ERROR);
+    if (event == CONF_EVENT_ERROR)
+        FOUND(BOOT_FILE_INVALID, "", COROSYNC_CONF ":%u: %s; %s", reader.line, reader.error, reader.advice);
+    return event == CONF_EVENT_ERROR;
+}
+
 /* Runs `corosync -t`. Each run logs an alarming exit message, so files that have passed are not retested. */
 static void test_file(const struct facts *facts, struct boot_facts *boot)
 {
@@ -309,7 +329,7 @@ static void test_file(const struct facts *facts, struct boot_facts *boot)
         recall("corosync.tested").digest == digest)
         return;
     status = programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, CAPTURE_SHOW_NOTHING);
-    if (status > 0)
+    if (status > 0 && !report_syntax_error(boot))
         FOUND(BOOT_FILE_INVALID, "", "corosync -t fails");
     else if (status == 0)
         remember("corosync.tested", (struct note){.digest = digest});
@@ -516,6 +536,8 @@ void gather_boot(const struct facts *facts, struct examination_facts *found)
     }
     if (facts->device_unit.known)
         examine_skipped(boot, "quorate", "QUORATE_SERVE_OPTIONS");
+    if (facts->core.state == SOURCE_ABSENT && facts_is_node(facts))
+        (void)report_syntax_error(boot);
     if (facts->core.state != SOURCE_ANSWERS || geteuid() != 0)
         return;
     if (facts->device.state == SOURCE_ANSWERS) {

@@ -174,3 +174,12 @@ def test_daemons_of_a_node_log_a_stray_word_too(program):
             wait_for("the warning", lambda: '"\N{EN DASH}d"' in LOG.read_text(), 60)
         finally:
             daemon.terminate()
+
+
+@sandboxed
+def test_doctor_names_the_line_that_keeps_corosync_from_starting():
+    conf = Path("/etc/corosync/corosync.conf")
+    conf.write_text("totem {\ncluster_name: alpha\nversion 2\n}\n")
+    assert "corosync.conf:3: " in _findings()["file_invalid"]
+    conf.write_text("totem {\ncluster_name: alpha\nversion: 2\n}\n")
+    assert "file_invalid" not in _findings()
