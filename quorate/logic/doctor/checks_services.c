@@ -84,8 +84,11 @@ bool check_leftover_node(const struct facts *facts, struct finding *f)
         "stop of the cluster.",
         all.text);
     for (uint32_t i = 0; i < names.count && i <= WORDS_LISTED_MAX; i++)
-        remedy_add(f, "If %s was removed, run `crm_node --force -R %s` on each remaining node.",
-                   names.items[i], shell_word(names.items[i]).text);
+        remedy_add(
+            f,
+            "If %s was removed, run `crm_node --force -R %s` on each remaining node, and repeat that until "
+            "`crm_node -l` no longer lists it.",
+            names.items[i], shell_word(names.items[i]).text);
     return true;
 }
 

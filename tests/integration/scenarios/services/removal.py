@@ -4,6 +4,13 @@
 from lab import admin, doctor, pacemaker
 from lab.admin import Site
 from lab.pacemaker import FENCE_DEVICE, PLAIN, Pacemaker, tool
+from lab.wait import wait_for
+
+
+def _forgets(node, name):
+    """One round of the guide's loop. crm_node exits without waiting for the controller, which may miss the request."""
+    tool(node, "crm_node", "--force", "-R", name)
+    return f" {name} " not in tool(node, "crm_node", "-l")
 
 
 def test_services_remove_node__doctor_names_it_until_pacemaker_has_forgotten_it(lab):
@@ -19,7 +26,7 @@ def test_services_remove_node__doctor_names_it_until_pacemaker_has_forgotten_it(
     for node in site.nodes:
         doctor.wait_finding(node, "leftover_node", "crm_node --force -R n3")
     for node in site.nodes:
-        tool(node, "crm_node", "--force", "-R", "n3")
+        wait_for(f"n{node.id} to forget n3", lambda node=node: _forgets(node, "n3"), pacemaker.WAIT_S)
     for node in site.nodes:
         doctor.wait_gone(node, "leftover_node")
 
