@@ -44,7 +44,7 @@ static bool runs_promoted(const struct services_report *report, uint32_t node_id
             report->nodes[instance->node].id == node_id)
             return true;
     }
-    return false;
+    return report->hides_promoted;
 }
 
 static bool has_request(int fd, uint32_t timeout_ms)

@@ -548,14 +548,19 @@ static bool may_list_promoted(const json_t *instances)
 
 /*
  * Reads what still counts in an answer that is not valid. The weight does, or one mistake would give the vote
- * to a node without services. So does whatever protects data, in the safer reading. The services themselves
- * are unknown, and so is whether the manager is stopped.
+ * to a node without services. So does whatever shows that data is replicated. The services themselves are
+ * unknown, and so is whether the manager is stopped.
  */
 static void read_essentials(json_t *root, struct services_report *report)
 {
+    const char *manager = json_string_value(json_object_get(root, "manager"));
+    const char *quoted = json_string_value(json_object_get(root, "promotable"));
+
     (void)read_weight(root, report);
     (void)read_fencing(root, report);
-    report->has_promotable = may_be_true(root, "promotable");
+    COPY(report->manager, manager != NULL ? manager : "");
+    report->has_promotable = json_is_true(json_object_get(root, "promotable")) ||
+                             (quoted != NULL && strcasecmp(quoted, "true") == 0);
     report->hides_promoted = may_list_promoted(json_object_get(root, "services"));
 }
 

@@ -109,7 +109,7 @@ enum q_err plan_check_stale_node(const struct facts *facts, const struct conf_re
         file->value[CONF_DEVICE_HOST][0] != '\0' || file->value[CONF_DEVICE_STALE_NODE][0] != '\0';
 
     if (request->stale_node != NULL || is_settled || !facts_services_are_unknown(facts) ||
-        stale_data_is_replicated(facts))
+        facts->proxmox.is_here)
         return Q_OK;
     return q_fail(why, Q_ERR_INVALID,
                   "%s So it is unknown whether the cluster has replicated data, and nothing was changed. "

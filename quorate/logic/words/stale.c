@@ -8,14 +8,14 @@ static bool is_set(const struct facts *facts)
     return facts->core.running.value[CONF_DEVICE_STALE_NODE][0] != '\0';
 }
 
-bool stale_data_is_replicated(const struct facts *facts)
+static bool is_replicated(const struct facts *facts)
 {
     return services_data(&facts->services) == SERVICES_DATA_REPLICATED || facts->proxmox.is_here;
 }
 
 bool stale_rule_is_wanted(const struct facts *facts)
 {
-    return is_set(facts) ? facts_conf_stale_waits(&facts->core.running) : stale_data_is_replicated(facts);
+    return is_set(facts) ? facts_conf_stale_waits(&facts->core.running) : is_replicated(facts);
 }
 
 bool stale_rule_is_in_force(const struct facts *facts)
@@ -67,7 +67,7 @@ const char *stale_rule_blocker(const struct facts *facts)
 void stale_add_rule(const struct facts *facts, char *text, size_t size)
 {
     struct words current = words_any_in_field(&facts->core, facts->device.presence, "current");
-    bool may_matter = stale_data_is_replicated(facts) || stale_may_have_promotable(facts);
+    bool may_matter = is_replicated(facts) || stale_may_have_promotable(facts);
     char rule[FACTS_WHY_SIZE] = "";
 
     if (!facts->device.connected || (stale_rule_blocker(facts) != NULL && is_set(facts)))

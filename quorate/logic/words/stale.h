@@ -9,9 +9,6 @@
 
 #include "quorate/logic/words/words.h"
 
-/* Returns whether each node is known to have its own copy of some data. */
-bool stale_data_is_replicated(const struct facts *facts);
-
 /* Returns whether this node asks that stale nodes wait: by stale_node or, if that is not set, by its data. */
 bool stale_rule_is_wanted(const struct facts *facts);
 

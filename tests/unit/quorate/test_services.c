@@ -142,6 +142,26 @@ TEST(an_invalid_answer_does_not_deny_a_promoted_resource)
     assert_false(facts.services.hides_promoted);
 }
 
+TEST(an_invalid_answer_proves_replicated_data_or_nothing)
+{
+    given("{'manager': 'Proxmox VE', 'maintenance': 'true'}");
+    assert_int_equal(services_data(&facts.services), SERVICES_DATA_REPLICATED);
+    given("{'promotable': 'false'}");
+    assert_int_equal(services_data(&facts.services), SERVICES_DATA_UNKNOWN);
+}
+
+TEST(only_a_manager_that_runs_and_has_quorum_shows_that_nothing_is_replicated)
+{
+    given("{'weight': 1}");
+    assert_int_equal(services_data(&facts.services), SERVICES_DATA_NOT_REPLICATED);
+    given("{'stopped': true}");
+    assert_int_equal(services_data(&facts.services), SERVICES_DATA_UNKNOWN);
+    given("{'outdated': true}");
+    assert_int_equal(services_data(&facts.services), SERVICES_DATA_UNKNOWN);
+    given("{'stopped': true, 'promotable': true}");
+    assert_int_equal(services_data(&facts.services), SERVICES_DATA_REPLICATED);
+}
+
 /* Decodes an answer with `count` entries in one list. `rest` has the members after an entry's name. */
 static void given_many(const char *list, const char *rest, unsigned count)
 {
