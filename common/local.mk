@@ -33,6 +33,7 @@ libcommon_a_SOURCES = \
 	common/base/log_budget.c \
 	common/base/node_set.c \
 	common/base/obstacle.c \
+	common/base/one_line.c \
 	common/base/printable.c \
 	common/base/services_report.c \
 	common/base/shell_word.c \

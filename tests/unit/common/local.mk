@@ -16,6 +16,7 @@ common_tests = \
 	tests/unit/common/test_log_budget \
 	tests/unit/common/test_message_stream \
 	tests/unit/common/test_node_set \
+	tests/unit/common/test_one_line \
 	tests/unit/common/test_options \
 	tests/unit/common/test_tracker \
 	tests/unit/common/test_printable \

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/base/one_line.h"
+
+#include <string.h>
+
+#include "common/base/array.h"
+#include "common/base/text.h"
+
+static const struct odd_blank odd_blanks[] = {
+    {ONE_LINE_BOM, "a byte order mark (BOM, U+FEFF)"},
+    {"\xc2\xa0", "a non-breaking space (U+00A0)"},
+    {"\xe2\x80\x82", "an en space (U+2002)"},
+    {"\xe2\x80\x83", "an em space (U+2003)"},
+    {"\xe2\x80\x87", "a non-breaking space (U+2007)"},
+    {"\xe2\x80\x89", "a thin space (U+2009)"},
+    {"\xe2\x80\x8b", "a zero-width space (U+200B)"},
+    {"\xe2\x80\x8e", "a left-to-right mark (U+200E)"},
+    {"\xe2\x80\xaf", "a non-breaking space (U+202F)"},
+    {"\xe2\x81\xa0", "a word joiner (U+2060)"},
+    {"\xe3\x80\x80", "an ideographic space (U+3000)"},
+};
+
+const struct odd_blank *one_line_odd_blank(const char *text, size_t size)
+{
+    if (size == 0 || (unsigned char)text[0] < 0x80)
+        return NULL;
+    for (size_t i = 0; i < ARRAY_COUNT(odd_blanks); i++) {
+        size_t length = strlen(odd_blanks[i].bytes);
+
+        if (length <= size && memcmp(text, odd_blanks[i].bytes, length) == 0)
+            return &odd_blanks[i];
+    }
+    return NULL;
+}
+
+size_t one_line_blank_size(const char *text, size_t size)
+{
+    const struct odd_blank *odd = one_line_odd_blank(text, size);
+
+    if (odd != NULL)
+        return strlen(odd->bytes);
+    return size > 0 && text[0] != '\0' && strchr(" \t\r\n\v\f", text[0]) != NULL ? 1 : 0;
+}
+
+char *one_line_trim(char *text)
+{
+    size_t size = strlen(text), kept = 0, end = 0;
+
+    for (size_t at = 0; at < size;) {
+        size_t blank = one_line_blank_size(text + at, size - at);
+        size_t step = blank > 0 ? blank : 1;
+
+        if (blank == 0 || kept > 0) {
+            memmove(text + kept, text + at, step);
+            kept += step;
+        }
+        if (blank == 0)
+            end = kept;
+        at += step;
+    }
+    text[end] = '\0';
+    return text;
+}
+
+char *one_line_password(char *text)
+{
+    const char *start = text_starts_with(text, ONE_LINE_BOM) ? text + strlen(ONE_LINE_BOM) : text;
+    size_t length = strcspn(start, "\r\n");
+
+    memmove(text, start, length);
+    text[length] = '\0';
+    return text;
+}
