@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/base/hash.h"
+#include "common/base/one_line.h"
 #include "common/daemon/pid_lock.h"
 #include "common/os/arbiter_paths.h"
 #include "common/os/file.h"
@@ -217,7 +218,7 @@ enum q_err run_notify(struct call *call, struct q_failure *why)
     const struct notify_options *options = &call->notify;
     const char *word = call->words[1];
     const struct notify_list *list;
-    char line[TARGET_URL_SIZE + 1];
+    char line[2 * TARGET_URL_SIZE]; /* so that an overlong URL is still overlong after trimming */
 
     if (options->run + options->test + (options->remove || word != NULL) > 1)
         return q_fail(why, Q_ERR_INVALID, "--test and --run take no URL and no other action.");
@@ -229,9 +230,11 @@ enum q_err run_notify(struct call *call, struct q_failure *why)
     if (word != NULL && strcmp(word, "-") == 0) {
         if (fgets(line, sizeof(line), stdin) == NULL)
             return q_fail(why, Q_ERR_INVALID, "There is no URL on standard input.");
-        line[strcspn(line, "\r\n")] = '\0';
-        word = line;
+    } else if (word != NULL) {
+        snprintf(line, sizeof(line), "%s", word);
     }
+    if (word != NULL)
+        word = one_line_trim(line);
     if (options->remove)
         return remove_target(word != NULL ? find(list, word) : NULL, why);
     if (options->test)

@@ -79,11 +79,14 @@ static void attempt(const struct target *target, struct backlog *backlog)
 {
     static struct backlog_removals removed;
     struct q_failure why;
-    enum q_err err = notify_send(target, &backlog->messages[backlog->next].notice, &why);
+    uint64_t retry_after_s;
+    enum q_err err = notify_send(target, &backlog->messages[backlog->next].notice, &retry_after_s, &why);
 
     if (err != Q_OK && backlog->failures == 0)
         fprintf(stderr, "%s Trying again.\n", why.text);
     backlog_record(backlog, result_of(err), clock_monotonic_ms(), &removed);
+    if (retry_after_s > 0)
+        backlog_hold(backlog, retry_after_s, clock_monotonic_ms());
     clean_outbox(target, &removed);
     if (err == Q_OK)
         notify_note_failure(target, NULL);
@@ -105,7 +108,7 @@ static void receive(const struct target *target, struct backlog *backlog)
     if (read(STDIN_FILENO, &entry, sizeof(entry)) != (ssize_t)sizeof(entry))
         _exit(0); /* the sender has ended */
     if (strcmp(entry.notice.event, NOTICE_EVENT) != 0) {
-        if (notify_send(target, &entry.notice, &why) != Q_OK)
+        if (notify_send(target, &entry.notice, &(uint64_t){0}, &why) != Q_OK)
             fprintf(stderr, "%s The event was %s.\n", why.text, entry.notice.event);
         return;
     }

@@ -24,9 +24,10 @@ enum q_err sample_send_directly(const struct target *target, struct q_failure *w
                             .event = "test",
                             .title = "Test message from Quorate",
                             .body = "You will get a message when a problem begins or ends."};
+    uint64_t retry_after_s;
 
     (void)gethostname(notice.host, sizeof(notice.host) - 1);
-    return notify_send(target, &notice, why);
+    return notify_send(target, &notice, &retry_after_s, why);
 }
 
 enum q_err sample_send_through_sender(const struct target *target, struct q_failure *why)

@@ -13,7 +13,9 @@
  *  - Q_ERR_INVALID: the target has refused, perhaps only this message.
  *  - Q_ERR_AGAIN: nothing was sent.
  *  - Q_ERR_IO: any other failure.
+ * With Q_ERR_AGAIN, *retry_after_s is the pause that the target has asked for. In all other cases it is 0.
  */
-enum q_err notify_send(const struct target *target, const struct notice *notice, struct q_failure *why);
+enum q_err notify_send(const struct target *target, const struct notice *notice, uint64_t *retry_after_s,
+                       struct q_failure *why);
 
 #endif

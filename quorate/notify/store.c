@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/base/hash.h"
+#include "common/base/one_line.h"
 #include "common/base/printable.h"
 #include "common/daemon/pid_lock.h"
 #include "common/os/arbiter_paths.h"
@@ -43,15 +44,17 @@ const char *notify_path(enum notify_path which)
     return paths[which].made;
 }
 
+/* Reads the first line that is not blank, and trims it. */
 static bool read_first_line(const char *path, char *line, int size)
 {
     FILE *file = fopen(path, "re");
 
     if (file == NULL)
         return false;
-    if (fgets(line, size, file) == NULL)
-        line[0] = '\0';
-    line[strcspn(line, "\r\n")] = '\0';
+    line[0] = '\0';
+    while (line[0] == '\0' && fgets(line, size, file) != NULL)
+        one_line_trim(line);
+    line[strcspn(line, "\r")] = '\0';
     fclose(file);
     return true;
 }
@@ -63,7 +66,7 @@ typedef const char *reader(const char *path, struct target *target);
 
 static const char *read_target(const char *path, struct target *target)
 {
-    char url[TARGET_URL_SIZE + 1];
+    char url[2 * TARGET_URL_SIZE]; /* so that an overlong URL is still overlong after trimming */
 
     if (!read_first_line(path, url, sizeof(url)))
         return "cannot be read";

@@ -16,6 +16,7 @@
  */
 #define FAILING_IF_UNSENT 4
 #define FAILING_IF_SENT 2
+#define FAILING_AFTER_S 7
 
 /* Returns the pause after a round in which nothing could be sent. It grows with the number of failures. */
 static uint64_t unsent_pause_ms(unsigned failures)
@@ -86,7 +87,7 @@ void backlog_add(struct backlog *backlog, uint64_t number, const struct notice *
         remove_message(backlog, 0, removed);
     backlog->messages[backlog->count++] = (struct backlog_message){
         .number = number, .notice = *notice, .expires_ms = now_ms + HOUR_MS - MIN(age_ms, HOUR_MS)};
-    plan_round(backlog, now_ms);
+    plan_round(backlog, MAX(now_ms, backlog->held_until_ms));
 }
 
 static void count_failure(struct backlog *backlog)
@@ -162,4 +163,12 @@ void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_m
     } else {
         plan(backlog, following, now_ms);
     }
+}
+
+void backlog_hold(struct backlog *backlog, uint64_t retry_after_s, uint64_t now_ms)
+{
+    backlog->held_until_ms = now_ms + MIN(retry_after_s, BACKLOG_HOLD_MAX_S) * 1000;
+    plan_round(backlog, backlog->held_until_ms);
+    if (retry_after_s > FAILING_AFTER_S)
+        backlog->is_failing = true;
 }

@@ -5,7 +5,7 @@
  * An attempt that fails may still have delivered its message: a hook has reached one of its two services, or
  * a server's answer was lost. Each retry then rings the phone again. So a message gets four such attempts in
  * six minutes, then one every 15 minutes, and one an hour after two hours. An attempt that has sent nothing
- * disturbs nobody, and is repeated within a minute.
+ * disturbs nobody, and is repeated within a minute, unless the target has asked for a longer pause.
  *
  * Only the newest message is known to be true, so it must arrive last. Messages are therefore tried in
  * rounds, from the oldest to the newest. A round begins when the newest is due, and skips the older messages
@@ -21,6 +21,8 @@
 #include "quorate/logic/notify/notice.h"
 
 #define BACKLOG_MAX 256
+/* The longest pause that a target can ask for. A wrong Retry-After must not silence us for a day. */
+#define BACKLOG_HOLD_MAX_S 300
 
 enum attempt {
     ATTEMPT_NONE,
@@ -69,6 +71,8 @@ struct backlog {
     struct backlog_message messages[BACKLOG_MAX];
     size_t count, next;
     uint64_t due_ms;
+    /* The target has asked us to send nothing before this time. */
+    uint64_t held_until_ms;
     /* The number of rounds that have failed since a message last arrived. */
     unsigned failures;
     /* The administrator should be told that the target does not work. */
@@ -85,5 +89,11 @@ void backlog_add(struct backlog *backlog, uint64_t number, const struct notice *
 /* Records the result of trying messages[next], and plans the next attempt. */
 void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_ms,
                     struct backlog_removals *removed);
+
+/*
+ * Makes the target's Retry-After the pause before the next attempt, also if a new message is added meanwhile.
+ * Call it after recording ATTEMPT_UNSENT.
+ */
+void backlog_hold(struct backlog *backlog, uint64_t retry_after_s, uint64_t now_ms);
 
 #endif

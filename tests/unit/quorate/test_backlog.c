@@ -174,3 +174,32 @@ TEST(full_backlog_drops_its_oldest_message)
         add('B');
     assert_string_equal(given_up, "A");
 }
+
+TEST(rate_limited_target_gets_all_messages_as_fast_as_it_allows)
+{
+    unsigned allowed = 5;
+
+    for (char letter = 'B'; letter <= 'P'; letter++)
+        add(letter);
+    for (char letter = 'A'; letter <= 'P'; letter++) {
+        if (allowed-- == 0) {
+            answer(letter, ATTEMPT_UNSENT);
+            backlog_hold(&backlog, 2, now_ms);
+            now_ms = backlog.due_ms;
+            allowed = 4;
+        }
+        answer(letter, ATTEMPT_ARRIVED);
+    }
+    assert_int_equal(backlog.count, 0);
+    assert_int_equal(now_ms, 6000);
+    assert_false(backlog.is_failing);
+}
+
+TEST(new_message_waits_for_retry_after_which_has_a_cap)
+{
+    answer('A', ATTEMPT_UNSENT);
+    backlog_hold(&backlog, UINT64_MAX, now_ms);
+    assert_true(backlog.is_failing);
+    add('B');
+    assert_string_equal(run_until(3600, ATTEMPT_ARRIVED), "A300 B300");
+}

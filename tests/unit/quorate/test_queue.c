@@ -47,8 +47,10 @@ void notify_note_failure(const struct target *target, const char *sentence)
     (void)sentence;
 }
 
-enum q_err notify_send(const struct target *target, const struct notice *notice, struct q_failure *why)
+enum q_err notify_send(const struct target *target, const struct notice *notice, uint64_t *retry_after_s,
+                       struct q_failure *why)
 {
+    *retry_after_s = 0;
     (void)target;
     (void)notice;
     pause();
