@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/base/hash.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -20,10 +21,17 @@
 #include "quorate/notify/notice_file.h"
 #include "quorate/notify/send.h"
 
-#define QUEUE_SIZE (BACKLOG_MAX * PIPE_BUF)
+#define PIPE_SIZE (BACKLOG_MAX * PIPE_BUF)
 
+/* The descriptors on which a target's process reads. */
+#define MESSAGES_FD STDIN_FILENO
+#define EVENTS_FD (STDERR_FILENO + 1)
+
+/* A message in the pipe. */
 struct entry {
-    uint64_t number; /* the number of the message's file in the outbox, or 0 */
+    uint64_t number;        /* the number of the message's file in the outbox */
+    uint64_t events_before; /* how many events have been queued before the message */
+    uint64_t queued_ms;
     struct notice notice;
 };
 
@@ -32,8 +40,10 @@ _Static_assert(sizeof(struct entry) <= PIPE_BUF, "a message is written at once")
 static struct queue {
     struct target target;
     pid_t pid;
-    int pipe;
-    uint64_t number; /* the number of this target's latest file in the outbox */
+    int messages, events;    /* the pipes to the process */
+    uint64_t number;         /* the number of this target's latest file in the outbox */
+    uint64_t events_queued;  /* since the process was started */
+    uint64_t events_dropped; /* since that was last logged */
 } queues[NOTIFY_TARGETS_MAX];
 static unsigned queue_count;
 
@@ -51,7 +61,46 @@ static const char *file_of(const struct target *target, uint64_t number)
     return path;
 }
 
+/* ---- events in a pipe ---- */
+
+/*
+ * An event is written as the size of its texts, and then those texts with their terminators. A pipe holds
+ * only BACKLOG_MAX whole notices, but thousands of these.
+ */
+struct packed_event {
+    size_t size;
+    char texts[sizeof(struct notice)];
+};
+
+static bool write_event(int fd, const struct notice *event)
+{
+    const char *const texts[] = {event->event, event->host, event->title, event->body};
+    struct packed_event packed = {0};
+
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++)
+        packed.size = (size_t)(stpcpy(packed.texts + packed.size, texts[i]) + 1 - packed.texts);
+    return write(fd, &packed, offsetof(struct packed_event, texts) + packed.size) > 0;
+}
+
+static bool read_event(int fd, struct notice *event)
+{
+    char *const texts[] = {event->event, event->host, event->title, event->body};
+    struct packed_event packed;
+    const char *at = packed.texts;
+
+    if (read(fd, &packed.size, sizeof(packed.size)) != (ssize_t)sizeof(packed.size) ||
+        read(fd, packed.texts, packed.size) != (ssize_t)packed.size)
+        return false;
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
+        memcpy(texts[i], at, strlen(at) + 1);
+        at += strlen(at) + 1;
+    }
+    return true;
+}
+
 /* ---- the process of one target ---- */
+
+static uint64_t events_run;
 
 /* Deletes the files of the messages that have left the backlog, and logs each message that was given up. */
 static void clean_outbox(const struct target *target, const struct backlog_removals *removed)
@@ -94,24 +143,34 @@ static void attempt(const struct target *target, struct backlog *backlog)
         notify_note_failure(target, why.text);
 }
 
+/* Runs the hook for the next event. That is never retried, because the hook may have side effects. */
+static void run_event(const struct target *target)
+{
+    struct notice event = {0};
+    struct q_failure why;
+    uint64_t retry_after_s;
+
+    if (!read_event(EVENTS_FD, &event))
+        _exit(0); /* the sender has ended */
+    events_run++;
+    if (notify_send(target, &event, &retry_after_s, &why) != Q_OK)
+        fprintf(stderr, "%s The event was %s.\n", why.text, event.event);
+}
+
 /*
- * Reads an entry from the pipe. An alert joins the backlog. An event for a hook is delivered at once and is
- * never retried, because the hook may have side effects.
+ * Moves a message from its pipe to the backlog. Earlier events go first, so that a hook sees everything in
+ * order, unless they would hold the message up.
  */
 static void receive(const struct target *target, struct backlog *backlog)
 {
     static struct backlog_removals removed;
-    struct q_failure why;
     struct entry entry;
     int64_t age_ms;
 
-    if (read(STDIN_FILENO, &entry, sizeof(entry)) != (ssize_t)sizeof(entry))
+    if (read(MESSAGES_FD, &entry, sizeof(entry)) != (ssize_t)sizeof(entry))
         _exit(0); /* the sender has ended */
-    if (strcmp(entry.notice.event, NOTICE_EVENT) != 0) {
-        if (notify_send(target, &entry.notice, &(uint64_t){0}, &why) != Q_OK)
-            fprintf(stderr, "%s The event was %s.\n", why.text, entry.notice.event);
-        return;
-    }
+    while (events_run < entry.events_before && clock_monotonic_ms() < entry.queued_ms + QUEUE_ORDER_MS)
+        run_event(target);
     age_ms = clock_wall_ms() - entry.notice.time_ms;
     backlog_add(backlog, entry.number, &entry.notice, (uint64_t)MAX(age_ms, 0), clock_monotonic_ms(),
                 &removed);
@@ -128,23 +187,29 @@ static int time_until_attempt_ms(const struct backlog *backlog)
     return backlog->due_ms > now_ms ? (int)(backlog->due_ms - now_ms) : 0;
 }
 
-static _Noreturn void work(const struct target *target, int pipe)
+static _Noreturn void work(const struct target *target, int messages, int events)
 {
     static struct backlog backlog;
 
     /* Die with the parent. The next sender will deliver the remaining messages from the outbox. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    dup2(pipe, STDIN_FILENO);
-    closefrom(STDERR_FILENO + 1);
+    dup2(messages, MESSAGES_FD);
+    dup2(events, EVENTS_FD);
+    closefrom(EVENTS_FD + 1);
     for (;;) {
+        struct pollfd pipes[] = {{.fd = MESSAGES_FD, .events = POLLIN}, {.fd = EVENTS_FD, .events = POLLIN}};
         int timeout_ms = time_until_attempt_ms(&backlog);
-        /* Try a new alert before reading more from the pipe, so that alerts and events stay in order. */
+        /* Try a new alert before reading more from the pipes, so that alerts and events stay in order. */
         bool is_fresh = timeout_ms == 0 && backlog.failures == 0;
 
-        if (!is_fresh && poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, timeout_ms) > 0)
+        if (!is_fresh)
+            (void)poll(pipes, ARRAY_COUNT(pipes), timeout_ms);
+        if (pipes[0].revents != 0)
             receive(target, &backlog);
-        else if (backlog.count > 0)
+        else if (time_until_attempt_ms(&backlog) == 0)
             attempt(target, &backlog);
+        else if (pipes[1].revents != 0)
+            run_event(target);
     }
 }
 
@@ -177,7 +242,7 @@ static void requeue(struct queue *queue, const char *path)
         problem = notice_file_read(path, &entry.notice);
     }
     if (problem == NULL) {
-        (void)!write(queue->pipe, &entry, sizeof(entry));
+        (void)!write(queue->messages, &entry, sizeof(entry));
         return;
     }
     SAY(aside, "%s.damaged", path);
@@ -200,39 +265,67 @@ static void read_outbox(struct queue *queue, bool is_wanted)
     globfree(&files);
 }
 
+/* Makes the writing end of a pipe the one in *kept, and closes the reading end. */
+static void keep_pipe(int *kept, const int ends[2])
+{
+    close(ends[0]);
+    close(*kept);
+    *kept = ends[1];
+    fcntl(*kept, F_SETFL, O_NONBLOCK);
+}
+
 /* Starts the target's process. If that fails, messages wait in the outbox until queue_update() retries. */
 static void start(struct queue *queue)
 {
-    int ends[2] = {-1, -1};
+    int messages[2] = {-1, -1}, events[2] = {-1, -1};
 
-    queue->pid = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+    queue->pid = pipe2(messages, O_CLOEXEC) == 0 && pipe2(events, O_CLOEXEC) == 0 ? fork() : -1;
     if (queue->pid == 0)
-        work(&queue->target, ends[0]);
-    close(ends[0]);
-    close(queue->pipe);
-    queue->pipe = ends[1];
-    fcntl(queue->pipe, F_SETFL, O_NONBLOCK);
-    fcntl(queue->pipe, F_SETPIPE_SZ, QUEUE_SIZE);
+        work(&queue->target, messages[0], events[0]);
+    keep_pipe(&queue->messages, messages);
+    keep_pipe(&queue->events, events);
+    fcntl(queue->messages, F_SETPIPE_SZ, PIPE_SIZE);
+    if (queue->target.kind == TARGET_HOOK)
+        fcntl(queue->events, F_SETPIPE_SZ, PIPE_SIZE);
+    queue->events_queued = 0;
     read_outbox(queue, true);
 }
 
 void queue_add(const struct target *target, const struct notice *notice)
 {
     struct queue *queue = find(target);
-    struct entry entry = {.notice = *notice};
+    const struct entry entry = {.number = ++queue->number,
+                                .events_before = queue->events_queued,
+                                .queued_ms = clock_monotonic_ms(),
+                                .notice = *notice};
 
-    if (strcmp(notice->event, NOTICE_EVENT) == 0) {
-        entry.number = ++queue->number;
-        (void)file_make_directory(notify_path(NOTIFY_PATH_OUTBOX), 0700);
-        if (!notice_file_write(file_of(target, entry.number), notice))
-            fprintf(stderr, "Cannot save a message in %s: %s. Sending it anyway.\n",
-                    notify_path(NOTIFY_PATH_OUTBOX), strerror(errno));
-    }
-    if (write(queue->pipe, &entry, sizeof(entry)) < 0 && errno == EAGAIN) {
-        fprintf(stderr, "Cannot notify %s of %s: too many messages are waiting.\n", target->label,
-                notice->event);
+    (void)file_make_directory(notify_path(NOTIFY_PATH_OUTBOX), 0700);
+    if (!notice_file_write(file_of(target, entry.number), notice))
+        fprintf(stderr, "Cannot save a message in %s: %s. Sending it anyway.\n",
+                notify_path(NOTIFY_PATH_OUTBOX), strerror(errno));
+    if (write(queue->messages, &entry, sizeof(entry)) < 0 && errno == EAGAIN) {
+        fprintf(stderr, "Giving up the message \"%s\" for %s: too many messages are waiting.\n",
+                notice->title, target->label);
         (void)unlink(file_of(target, entry.number));
     }
+}
+
+void queue_add_event(const struct target *hook, const struct notice *event)
+{
+    struct queue *queue = find(hook);
+
+    if (write_event(queue->events, event))
+        queue->events_queued++;
+    else
+        queue->events_dropped++;
+}
+
+static void log_dropped_events(struct queue *queue)
+{
+    if (queue->events_dropped > 0)
+        fprintf(stderr, "Dropped %" PRIu64 " event%s for %s, which does not keep up. No message is lost.\n",
+                queue->events_dropped, words_plural(queue->events_dropped), queue->target.label);
+    queue->events_dropped = 0;
 }
 
 void queue_update(const struct notify_list *list)
@@ -249,14 +342,17 @@ void queue_update(const struct notify_list *list)
         /* Keep the outbox if any file was ignored, because the target may only be unreadable for now. */
         if (list->ignored[0] == '\0')
             read_outbox(&queues[i], false);
-        close(queues[i].pipe);
+        close(queues[i].messages);
+        close(queues[i].events);
         queues[i] = queues[--queue_count];
     }
     for (unsigned i = 0; i < list->count; i++) {
         if (find(&list->entries[i].target) == NULL)
-            queues[queue_count++] = (struct queue){.target = list->entries[i].target, .pid = -1, .pipe = -1};
+            queues[queue_count++] =
+                (struct queue){.target = list->entries[i].target, .pid = -1, .messages = -1, .events = -1};
     }
     for (unsigned i = 0; i < queue_count; i++) {
+        log_dropped_events(&queues[i]);
         if (queues[i].pid < 0 || waitpid(queues[i].pid, NULL, WNOHANG) != 0)
             start(&queues[i]);
     }

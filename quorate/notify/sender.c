@@ -2,6 +2,7 @@
 #include "quorate/notify/sender.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -130,8 +131,31 @@ static void tell_hooks(const struct event *event)
     SAY(notice.body, "%s", event->cause);
     for (unsigned i = 0; i < list->count; i++) {
         if (list->entries[i].target.kind == TARGET_HOOK)
-            queue_add(&list->entries[i].target, &notice);
+            queue_add_event(&list->entries[i].target, &notice);
     }
+}
+
+static bool has_hooks(void)
+{
+    /* Hooks come last in the list. */
+    return list->count > 0 && list->entries[list->count - 1].target.kind == TARGET_HOOK;
+}
+
+static void tell_new_events(const struct history *history)
+{
+    uint64_t dropped = 0;
+
+    for (uint64_t i = history->first_new; i < history->count; i++) {
+        if (events_get(history, i) != NULL)
+            tell_hooks(events_get(history, i));
+        else
+            dropped++;
+    }
+    if (dropped > 0)
+        fprintf(stderr,
+                "More than %d events happened at once. Dropped at least %" PRIu64
+                " of them for the hooks. No message is lost.\n",
+                EVENTS_MAX, dropped);
 }
 
 static void update_alerts(const struct facts *facts, const struct findings *findings)
@@ -158,10 +182,8 @@ void sender_look(const struct facts *facts, struct findings *findings)
         findings_find(facts, findings);
         if (is_sending && facts_is_node(facts))
             services_record(EVENT_LOG_RECORDER, &facts->services, facts->core.quorate);
-        for (uint64_t i = facts->history->first_new; is_sending && i < facts->history->count; i++) {
-            if (events_get(facts->history, i) != NULL)
-                tell_hooks(events_get(facts->history, i));
-        }
+        if (is_sending && has_hooks())
+            tell_new_events(facts->history);
     } else {
         if (!findings->has_failed)
             fprintf(stderr, "quorate: Cannot ask the daemons: %s. Trying again.\n", strerror(errno));

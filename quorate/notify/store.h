@@ -36,7 +36,7 @@ struct notify_list {
     char ignored[FACTS_WHY_SIZE]; /* sentences about the files that were ignored */
 };
 
-/* Reads the targets and the hooks. The result is valid until the next call. */
+/* Reads the targets, and then the hooks. The result is valid until the next call. */
 const struct notify_list *notify_list(void);
 
 /* Records for the doctor why the target keeps failing. A `sentence` of NULL clears the record. */

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tests the files of the outbox in a real directory, with a target that never answers. */
+/* Tests the files of the outbox in a real directory, and the order of messages and events. */
 #include <fcntl.h>
+#include <semaphore.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
+#include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/kept_text.h"
 #include "quorate/notify/notice_file.h"
@@ -17,11 +20,18 @@ static const struct notice example = {.time_ms = 1798761600000,
                                       .event = NOTICE_EVENT,
                                       .title = "n2 is missing",
                                       .body = "Run \001quorate\001.\n\303\266\303"};
-static struct notify_list list = {.entries = {{.target = {.address = "a", .label = "the phone"}}}};
+static struct notify_list list = {
+    .entries = {{.target = {.kind = TARGET_HOOK, .address = "a", .label = "the phone"}}}};
 static char parent[64];
 static const char *outbox, *first_file;
 static ino_t flushed[8];
 static unsigned flush_count;
+
+/* The target runs in another process. It announces each call, and succeeds once the test permits it. */
+static struct {
+    sem_t called, permitted;
+    struct notice notice;
+} * call;
 
 int __wrap_fsync(int fd);
 
@@ -52,9 +62,11 @@ enum q_err notify_send(const struct target *target, const struct notice *notice,
 {
     *retry_after_s = 0;
     (void)target;
-    (void)notice;
-    pause();
-    return q_fail(why, Q_ERR_AGAIN, "No answer.");
+    (void)why;
+    call->notice = *notice;
+    sem_post(&call->called);
+    sem_wait(&call->permitted);
+    return Q_OK;
 }
 
 static int set_up(void **state)
@@ -65,6 +77,9 @@ static int set_up(void **state)
     outbox = kept_text("%s/outbox", parent);
     first_file = kept_text("%s/296230c0-00000000000000000001", outbox);
     flush_count = 0;
+    call = mmap(NULL, sizeof(*call), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    sem_init(&call->called, 1, 0);
+    sem_init(&call->permitted, 1, 0);
     list.count = 1;
     return 0;
 }
@@ -74,6 +89,7 @@ static int tear_down(void **state)
     (void)state;
     list.count = 0;
     queue_update(&list);
+    munmap(call, sizeof(*call));
     assert_int_equal(rmdir(outbox), 0);
     return rmdir(parent);
 }
@@ -111,23 +127,85 @@ TEST(saved_message_survives_a_restart_even_with_a_split_character)
     assert_string_equal(notice.body, "Run \001quorate\001.\n\303\266?");
 }
 
-TEST(damaged_file_is_reported_and_kept)
+/* Calls queue_update(), and returns what it has logged. */
+static const char *update_and_log(void)
 {
-    const char *aside = kept_text("%s.damaged", first_file);
     int real_stderr = dup(STDERR_FILENO), ends[2];
-    char logged[512] = "";
+    static char logged[512];
 
-    assert_int_equal(mkdir(outbox, 0700), 0);
-    assert_true(file_write(AT_FDCWD, first_file, "{", 1));
+    memset(logged, 0, sizeof(logged));
     assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
     dup2(ends[1], STDERR_FILENO);
     queue_update(&list);
     dup2(real_stderr, STDERR_FILENO);
     assert_true(read(ends[0], logged, sizeof(logged) - 1) > 0);
-    assert_non_null(strstr(logged, "Cannot read a message for the phone: it is damaged"));
-    assert_non_null(strstr(logged, aside));
-    assert_int_equal(unlink(aside), 0);
     close(real_stderr);
     close(ends[0]);
     close(ends[1]);
+    return logged;
+}
+
+TEST(damaged_file_is_reported_and_kept)
+{
+    const char *aside = kept_text("%s.damaged", first_file), *logged;
+
+    assert_int_equal(mkdir(outbox, 0700), 0);
+    assert_true(file_write(AT_FDCWD, first_file, "{", 1));
+    logged = update_and_log();
+    assert_non_null(strstr(logged, "Cannot read a message for the phone: it is damaged"));
+    assert_non_null(strstr(logged, aside));
+    assert_int_equal(unlink(aside), 0);
+}
+
+static void add_events(unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        struct notice event = {.event = "cluster_vanished", .host = "alpha", .body = "the cause"};
+
+        SAY(event.title, "%u", i);
+        queue_add_event(&list.entries[0].target, &event);
+    }
+}
+
+/* Waits until the target is called, and returns the title. The call lasts until the next one of these. */
+static const char *next_call(bool is_first)
+{
+    struct timespec deadline = {.tv_sec = time(NULL) + 60};
+
+    if (!is_first)
+        sem_post(&call->permitted);
+    assert_int_equal(sem_timedwait(&call->called, &deadline), 0);
+    return call->notice.title;
+}
+
+TEST(burst_of_events_neither_displaces_a_message_nor_holds_it_up)
+{
+    uint64_t added_ms;
+
+    queue_update(&list);
+    add_events(100000);
+    assert_string_equal(next_call(true), "0");
+    queue_add(&list.entries[0].target, &example);
+    added_ms = clock_monotonic_ms();
+    assert_non_null(strstr(update_and_log(), " events for the phone, which does not keep up"));
+    assert_int_equal(access(first_file, F_OK), 0);
+    while (clock_monotonic_ms() <= added_ms + QUEUE_ORDER_MS) /* the hook hangs */
+        usleep(10000);
+    assert_string_equal(next_call(false), example.title);
+    assert_string_equal(next_call(false), "1");
+}
+
+TEST(thousand_events_all_arrive_and_none_overtakes_a_message)
+{
+    queue_update(&list);
+    add_events(1);
+    assert_string_equal(next_call(true), "0");
+    queue_add(&list.entries[0].target, &example);
+    add_events(1000);
+    assert_string_equal(next_call(false), example.title);
+    for (unsigned i = 0; i < 1000; i++)
+        assert_int_equal(atoi(next_call(false)), i);
+    assert_string_equal(call->notice.event, "cluster_vanished");
+    assert_string_equal(call->notice.host, "alpha");
+    assert_string_equal(call->notice.body, "the cause");
 }
