@@ -12,6 +12,7 @@
 #include <curl/curl.h>
 
 #include "common/base/array.h"
+#include "common/base/one_line.h"
 #include "common/base/printable.h"
 #include "common/control/json.h"
 #include "common/os/clock.h"
@@ -31,6 +32,9 @@
  * need such members when etcd has lost its leader, and it is then too late to log in.
  */
 #define LOGIN_RENEWAL_MS 60000
+/* etcd's answer to a login after `etcdctl auth disable`. Its HTTP status depends on the version. */
+#define AUTH_IS_DISABLED "authentication is not enabled"
+#define HTTP_NOT_FOUND 404
 
 struct etcd_request {
     CURL *easy; /* NULL while no request is in flight */
@@ -166,6 +170,13 @@ static void on_login(void *data, const json_t *answer, const char *error)
     struct etcd_client *client = data;
     const char *token = json_string_value(json_object_get(answer, "token"));
 
+    /* etcd 3.4 then refuses each request that has a token, and would accept it without. */
+    if (strstr(error, AUTH_IS_DISABLED) != NULL) {
+        json_decref(client->authorization);
+        client->authorization = NULL;
+        client->login_error[0] = '\0';
+        return;
+    }
     snprintf(client->login_error, sizeof(client->login_error), "%s", error);
     if (token == NULL || !printable_is_plain(token, strlen(token)))
         return;
@@ -190,6 +201,10 @@ static void describe_failure(const struct etcd_client *client, const struct etcd
 
     if (result != CURLE_OK)
         message = request->error[0] != '\0' ? request->error : curl.easy_strerror(result);
+    else if (status == HTTP_NOT_FOUND)
+        message =
+            "there is no JSON gateway (HTTP status 404). Check the URL, and set enable-grpc-gateway: true "
+            "in etcd's configuration file";
     if (message != NULL)
         snprintf(error, ERROR_SIZE, "%.80s: %.170s", member, message);
     else
@@ -343,10 +358,10 @@ static enum q_err read_credentials(struct etcd_client *client, struct q_failure 
     struct q_buf text = {0};
 
     if (fd >= 0 && file_read(fd, PASSWORD_SIZE_MAX, &text)) {
-        const char *password = (const char *)q_buf_bytes(&text), *end = memchr(password, '\n', text.size);
+        const char *password = one_line_password((char *)text.data);
 
-        client->credentials = json_pack("{s:s, s:s%}", "name", client->settings->etcd_user, "password",
-                                        password, end != NULL ? (size_t)(end - password) : text.size);
+        client->credentials =
+            json_pack("{s:s, s:s}", "name", client->settings->etcd_user, "password", password);
     }
     q_buf_fini(&text);
     if (client->credentials == NULL)
