@@ -14,10 +14,9 @@
 #define CONTAINER_COST 256
 #define VALUE_COST 128
 
-/* Estimates the memory needed to parse a JSON text. Three bytes of text can become hundreds in memory. */
-static uint64_t cost_of(const char *text, size_t size)
+uint64_t q_json_cost(const char *text, size_t size)
 {
-    uint64_t cost = ANSWER_COST + size;
+    uint64_t cost = size;
 
     for (size_t i = 0; i < size; i++) {
         if (text[i] == '{' || text[i] == '[')
@@ -75,7 +74,7 @@ static bool disarm(json_t *value)
 json_t *control_json(const struct control_answer *answer, size_t *budget)
 {
     const char *text = (const char *)q_buf_bytes(&answer->body);
-    uint64_t cost = cost_of(text, answer->body.size);
+    uint64_t cost = ANSWER_COST + q_json_cost(text, answer->body.size);
     json_t *value;
 
     *budget = cost < *budget ? *budget - (size_t)cost : 0;

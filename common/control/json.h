@@ -26,6 +26,12 @@
 #define CONTROL_JSON_BUDGET ((size_t)512 << 20)
 
 /*
+ * Estimates the memory needed to parse a JSON text, or a piece of one. Three bytes of text can become hundreds
+ * in memory.
+ */
+uint64_t q_json_cost(const char *text, size_t size);
+
+/*
  * Parses a daemon's answer for a tool, which may run as root and does not trust the daemon. Control
  * characters in strings become '?'. Returns NULL if the answer is not JSON, or is too large. The answer's
  * estimated size in memory is subtracted from *budget. If the budget is too small, it becomes 0.

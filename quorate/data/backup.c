@@ -16,12 +16,14 @@
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "common/base/env_file.h"
+#include "common/base/one_line.h"
 #include "common/control/json.h"
 #include "quorate/child.h"
 #include "quorate/data/data.h"
 
 #define FORMAT_KEY "quorate_backup"
 #define FORMAT_VERSION 1
+#define READ_SIZE 65536
 
 void backup_fini(struct backup *backup)
 {
@@ -283,18 +285,63 @@ enum q_err backup_take(struct backup *backup, struct q_failure *why)
 
 /* ---- the file ---- */
 
+/* Reads the stream to its end, but stops as soon as its JSON would need too much memory. */
+static enum q_err read_text(FILE *stream, struct q_buf *text, struct q_failure *why)
+{
+    uint64_t cost = 0;
+
+    while (!feof(stream)) {
+        char *room = (char *)q_buf_reserve(text, READ_SIZE);
+        size_t size = room != NULL ? fread(room, 1, READ_SIZE, stream) : 0;
+
+        if (room == NULL || ferror(stream))
+            return q_fail(why, Q_ERR_IO, "It cannot be read: %s.", strerror(errno));
+        q_buf_commit(text, size);
+        cost += q_json_cost(room, size);
+        if (cost > CONTROL_JSON_BUDGET)
+            return q_fail(why, Q_ERR_LIMIT, "It would need more than the limit of %zu MiB of memory.",
+                          CONTROL_JSON_BUDGET >> 20);
+        if (memchr(room, '\0', size) != NULL)
+            break; /* this is no JSON, and the parser will say where it begins to differ */
+    }
+    return Q_OK;
+}
+
+static enum q_err parse_file(const struct q_buf *text, struct backup *backup, struct q_failure *why)
+{
+    const char *bytes = (const char *)q_buf_bytes(text);
+    size_t bom = strlen(ONE_LINE_BOM);
+    size_t start = text->size >= bom && memcmp(bytes, ONE_LINE_BOM, bom) == 0 ? bom : 0;
+    json_error_t error;
+
+    if (text->size == start)
+        return q_fail(why, Q_ERR_INVALID, "It is empty.");
+    backup->json = json_loadb(bytes + start, text->size - start, 0, &error);
+    if (backup->json != NULL)
+        return Q_OK;
+    return q_fail(why, Q_ERR_INVALID,
+                  "In line %d, column %d: %s. The file must be UTF-8, and hold all that quorate backup wrote "
+                  "and nothing else.",
+                  error.line, error.column > 0 ? error.column : 1, error.text);
+}
+
 enum q_err backup_load(const char *file, struct backup *backup, struct q_failure *why)
 {
     FILE *stream = strcmp(file, "-") == 0 ? stdin : fopen(file, "re");
     const char *name = stream == stdin ? "The input" : file;
+    struct q_buf text = {0};
     struct q_failure reason;
+    enum q_err err;
 
     if (stream == NULL)
         return certs_fail_errno(why, "Cannot open", file);
-    backup->json = json_loadf(stream, 0, NULL);
+    err = read_text(stream, &text, &reason);
     if (stream != stdin)
         fclose(stream);
-    if (decode(backup, &reason) != Q_OK)
+    if (err == Q_OK)
+        err = parse_file(&text, backup, &reason);
+    certs_buf_clean(&text);
+    if (err != Q_OK || decode(backup, &reason) != Q_OK)
         return q_fail(why, Q_ERR_INVALID, "%s is not a backup that can be restored. %s", name, reason.text);
     return Q_OK;
 }

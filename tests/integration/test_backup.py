@@ -300,6 +300,23 @@ def test_damaged_backup_is_refused():
     assert tree() == before
 
 
+@pytest.mark.ci
+@sandboxed
+def test_backup_that_another_program_has_saved_is_restored_or_explained():
+    layout = Layout("pem").install()
+    layout.quorate("backup", BACKUP)
+    contents, text = layout.contents(), BACKUP.read_text()
+    wipe()
+    for saved, line in ((text.encode("utf-16"), 1), (f"{text}Connection closed.\n".encode(), text.count("\n") + 1)):
+        BACKUP.write_bytes(saved)
+        assert re.search(f"In line {line}, column .* must be UTF-8", layout.restore("--yes", status=3))
+    BACKUP.write_text("[" + "{}," * 2_000_000 + "{}]")
+    assert "limit of 512 MiB" in layout.restore("--yes", status=3)
+    BACKUP.write_text(text, encoding="utf-8-sig", newline="\r\n")
+    layout.restore("--yes")
+    assert layout.contents() == contents
+
+
 @pytest.mark.parametrize("warning", ["revocation of cluster beta", "another CA", "rollover", "expired", "etcd"])
 @sandboxed
 def test_risky_restore_needs_force_and_can_be_undone(warning):
