@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
+
 /* The first and last line of the file. A missing last line shows that the file was truncated. */
 static const char head[] = "quorate-revocations 3\n", tail[] = "end\n";
 /* An entry looks like "until 1800000000000 * n1/alpha". Node and cluster names cannot contain a slash. */
@@ -140,24 +142,29 @@ static bool read_line(const char *line, struct revocation *one)
            (one->node[0] == '\0' || certs_node_name_problem(one->node) == NULL);
 }
 
+/*
+ * Appends the entries as they are. Looking for redundant ones, which we never write and which do no harm,
+ * would take quadratic time in the arbiter's loop.
+ */
 static enum q_err read_lines(const char *at, const char *end, struct revocations *out)
 {
+    size_t capacity = 0;
+
     while ((size_t)(end - at) != strlen(tail) || memcmp(at, tail, strlen(tail)) != 0) {
         const char *newline = memchr(at, '\n', (size_t)(end - at));
         char line[LINE_SIZE] = "";
         struct revocation one;
-        size_t before = out->count;
-        enum q_err err;
 
         if (newline == NULL || newline - at >= LINE_SIZE - 1)
             return Q_ERR_INVALID;
         memcpy(line, at, (size_t)(newline + 1 - at));
-        err = strlen(line) == (size_t)(newline + 1 - at) && read_line(line, &one) ? revocations_add(out, &one)
-                                                                                  : Q_ERR_INVALID;
-        if (err != Q_OK)
-            return err;
-        if (out->count != before + 1) /* we never write redundant entries, so the file is damaged */
+        if (strlen(line) != (size_t)(newline + 1 - at) || !read_line(line, &one))
             return Q_ERR_INVALID;
+        if (out->count == REVOCATIONS_MAX)
+            return Q_ERR_LIMIT;
+        if (!ARRAY_HAS_ROOM(out->items, out->count, capacity))
+            return Q_ERR_NO_MEMORY;
+        out->items[out->count++] = one;
         at = newline + 1;
     }
     return Q_OK;

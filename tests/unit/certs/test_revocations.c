@@ -7,6 +7,7 @@
 
 #include "certs/logic/revocations.h"
 #include "common/base/array.h"
+#include "common/base/text.h"
 #include "tests/unit/support/unit.h"
 
 /* Adds a revocation. An `identity` of 0 matches clusters of any identity. */
@@ -145,7 +146,6 @@ TEST(malformed_revocation_list_is_rejected)
         "until 5 00000000-0000-0000-0000-000000000000 /alpha\n",
         "until 5 01010101-0101-0101-0101-01010101010 /alpha\n",
         "since 5 * /alpha\n",
-        "until 5 * /alpha\nuntil 4 * n1/alpha\n",
         "until 5 * n1234567890123456789012345678901234567890123456789012345678901234/alpha\n",
         "until 5 * /alpha",
         "\n"};
@@ -159,4 +159,23 @@ TEST(malformed_revocation_list_is_rejected)
             fail_msg("accepted: %s", lines[i]);
         assert_null(list.items);
     }
+}
+
+TEST(decoding_compares_no_entries_and_stops_at_the_limit)
+{
+    struct revocations list;
+    struct q_buf text = {0};
+
+    for (size_t count = REVOCATIONS_MAX; count <= REVOCATIONS_MAX + 1; count++) {
+        q_buf_reset(&text);
+        text_append(&text, "quorate-revocations 3\n");
+        for (size_t i = 0; i < count; i++)
+            text_append(&text, "until 5 * /alpha\n");
+        text_append(&text, "end\n");
+        assert_int_equal(revocations_decode(q_buf_bytes(&text), text.size, &list),
+                         count == REVOCATIONS_MAX ? Q_OK : Q_ERR_LIMIT);
+        assert_int_equal(list.count, count == REVOCATIONS_MAX ? count : 0);
+        revocations_fini(&list);
+    }
+    q_buf_fini(&text);
 }
