@@ -88,6 +88,7 @@ libshell_a_SOURCES = \
 	common/tls/material.c \
 	common/tls/message_stream.c \
 	common/tls/peer_names.c \
+	common/tls/pem_text.c \
 	common/tls/verify.c \
 	common/tls/vetting.c
 if STATIC

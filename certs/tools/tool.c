@@ -92,6 +92,11 @@ int tool_decode_file(const char *path, STACK_OF(X509) * *certs, EVP_PKEY **key)
         return TOOL_ARGUMENT;
     err = certs != NULL ? certs_decode_certificates(path, q_buf_bytes(&bytes), bytes.size, certs, &why)
                         : certs_decode_key(path, q_buf_bytes(&bytes), bytes.size, key, &why);
+    if (err == Q_OK && certs != NULL &&
+        (err = certs_check_nothing_skipped(path, q_buf_bytes(&bytes), bytes.size, &why)) != Q_OK) {
+        sk_X509_pop_free(*certs, X509_free);
+        *certs = NULL;
+    }
     certs_buf_clean(&bytes);
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_CONTENT);
 }

@@ -9,6 +9,8 @@
 #include <openssl/pkcs12.h>
 
 #include "certs/x509/fips.h"
+#include "common/base/text.h"
+#include "common/tls/pem_text.h"
 #include "common/tls/vetting.h"
 
 /* A password callback that always fails, so that OpenSSL never prompts on the terminal. */
@@ -54,7 +56,7 @@ static const char *what_it_is(const void *bytes, size_t size)
     X509 *cert = der_object(ASN1_ITEM_rptr(X509), bytes, size);
     X509_REQ *request = der_object(ASN1_ITEM_rptr(X509_REQ), bytes, size);
     PKCS12 *p12 = der_pkcs12(bytes, size);
-    const char *what = "neither PEM nor DER";
+    const char *what = "neither PEM nor DER (PEM must be saved as ASCII or UTF-8)";
 
     if (size == 0)
         what = "empty";
@@ -75,8 +77,15 @@ static const char *what_it_is(const void *bytes, size_t size)
 static enum q_err wrong(const char *name, const char *wanted, const void *bytes, size_t size,
                         struct q_failure *why)
 {
-    return q_fail(why, Q_ERR_INVALID, "%s does not contain a %s: it is %s.", name, wanted,
-                  what_it_is(bytes, size));
+    const char *what = what_it_is(bytes, size);
+
+    /* If the file seems to be what is wanted, only its form can be at fault. */
+    if (text_starts_with(what, "a ") && strcmp(what + strlen("a "), wanted) == 0)
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "The %s in %s cannot be read: it is damaged, or has other text in its lines. " PEM_TEXT_ADVICE,
+            wanted, name);
+    return q_fail(why, Q_ERR_INVALID, "%s does not contain a %s: it is %s.", name, wanted, what);
 }
 
 /* --- Certificates ---------------------------------------------------------------------------------- */
@@ -132,7 +141,7 @@ enum q_err certs_decode_certificates(const char *name, const void *bytes, size_t
 {
     STACK_OF(X509) *list = sk_X509_new_null();
     X509 *single = der_object(ASN1_ITEM_rptr(X509), bytes, size);
-    BIO *bio = BIO_new_mem_buf(bytes, (int)size);
+    BIO *bio = pem_text_open(bytes, size);
     enum q_err err;
 
     *out = NULL;
@@ -157,6 +166,19 @@ enum q_err certs_decode_certificates(const char *name, const void *bytes, size_t
     return Q_OK;
 }
 
+enum q_err certs_check_nothing_skipped(const char *name, const void *bytes, size_t size,
+                                       struct q_failure *why)
+{
+    X509 *single = der_object(ASN1_ITEM_rptr(X509), bytes, size);
+    size_t line = single == NULL ? pem_text_stray_line(bytes, size) : 0;
+
+    X509_free(single);
+    if (line == 0)
+        return Q_OK;
+    return q_fail(why, Q_ERR_INVALID, "The certificate at line %zu of %s cannot be read. " PEM_TEXT_ADVICE,
+                  line, name);
+}
+
 /* --- Requests and keys ----------------------------------------------------------------------------- */
 
 enum q_err certs_decode_request(const char *name, const void *bytes, size_t size, X509_REQ **out,
@@ -167,19 +189,19 @@ enum q_err certs_decode_request(const char *name, const void *bytes, size_t size
     *out = der_object(ASN1_ITEM_rptr(X509_REQ), bytes, size);
     if (*out != NULL)
         return Q_OK;
-    bio = BIO_new_mem_buf(bytes, (int)size);
+    bio = pem_text_open(bytes, size);
     if (bio == NULL)
         return certs_fail_memory(why);
     *out = PEM_read_bio_X509_REQ(bio, NULL, no_password, NULL);
     BIO_free(bio);
     ERR_clear_error();
-    return *out != NULL ? Q_OK : wrong(name, "certificate request (PKCS #10)", bytes, size, why);
+    return *out != NULL ? Q_OK : wrong(name, "certificate request", bytes, size, why);
 }
 
 enum q_err certs_decode_key(const char *name, const void *bytes, size_t size, EVP_PKEY **out,
                             struct q_failure *why)
 {
-    BIO *bio = BIO_new_mem_buf(bytes, (int)size);
+    BIO *bio = pem_text_open(bytes, size);
 
     *out = NULL;
     if (bio == NULL)

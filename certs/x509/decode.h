@@ -25,6 +25,10 @@
 enum q_err certs_decode_certificates(const char *name, const void *bytes, size_t size, STACK_OF(X509) * *out,
                                      struct q_failure *why);
 
+/* Fails if the file seems to hold a certificate that certs_decode_certificates() would pass over as text. */
+enum q_err certs_check_nothing_skipped(const char *name, const void *bytes, size_t size,
+                                       struct q_failure *why);
+
 enum q_err certs_decode_request(const char *name, const void *bytes, size_t size, X509_REQ **out,
                                 struct q_failure *why);
 

@@ -3,23 +3,28 @@
 #include "common/tls/credentials_internal.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
+#include "common/os/file.h"
+#include "common/tls/pem_text.h"
 #include "common/tls/vetting.h"
 
-/* Opens a file for reading. `kind` describes the file in error messages. */
-static enum q_err open_file(const char *path, const char *kind, BIO **bio, struct q_failure *why)
+#define FILE_SIZE_MAX ((size_t)64 << 20)
+
+/* Reads a whole file. `kind` describes the file in error messages. */
+static enum q_err read_file(const char *path, const char *kind, struct q_buf *text, struct q_failure *why)
 {
-    FILE *file = fopen(path, "re");
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct stat st;
 
-    *bio = NULL;
-    if (file == NULL) {
+    if (fd < 0) {
         int reason = errno;
 
         if (reason == ENOENT || reason == ENOTDIR)
@@ -33,15 +38,12 @@ static enum q_err open_file(const char *path, const char *kind, BIO **bio, struc
                           kind, path, strerror(reason));
         return q_fail(why, Q_ERR_IO, "The %s file %s cannot be opened: %s.", kind, path, strerror(reason));
     }
-    if (fstat(fileno(file), &st) == 0 && !S_ISREG(st.st_mode) && !S_ISFIFO(st.st_mode)) {
-        fclose(file);
+    if (fstat(fd, &st) == 0 && !S_ISREG(st.st_mode) && !S_ISFIFO(st.st_mode)) {
+        close(fd);
         return q_fail(why, Q_ERR_INVALID, "The %s file %s is not a file: correct the setting.", kind, path);
     }
-    *bio = BIO_new_fp(file, BIO_CLOSE);
-    if (*bio == NULL) {
-        fclose(file);
-        return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory while reading %s.", path);
-    }
+    if (!file_read(fd, FILE_SIZE_MAX, text))
+        return q_fail(why, Q_ERR_IO, "The %s file %s cannot be read: %s.", kind, path, strerror(errno));
     return Q_OK;
 }
 
@@ -59,17 +61,22 @@ static bool no_more_blocks(void)
     return true;
 }
 
-/* Appends every certificate in the file to `list`. */
-static enum q_err read_certificates(const char *path, const char *kind, STACK_OF(X509) * list,
-                                    struct q_failure *why)
+/* Overwrites and frees the text of a file, which may hold a key. */
+static void wipe(struct q_buf *text)
 {
-    enum q_err err;
-    X509 *cert;
-    BIO *bio;
+    if (text->data != NULL)
+        OPENSSL_cleanse(text->data, text->size);
+    q_buf_fini(text);
+}
 
-    err = open_file(path, kind, &bio, why);
-    if (err != Q_OK)
-        return err;
+/* Appends every certificate in `bio` to `list`, and frees `bio`. That may be NULL, for lack of memory. */
+static enum q_err decode_certificates(BIO *bio, const char *path, const char *kind, STACK_OF(X509) * list,
+                                      struct q_failure *why)
+{
+    X509 *cert;
+
+    if (bio == NULL)
+        return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory while reading %s.", path);
     while ((cert = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL) {
         const char *problem = tls_vetting_certificate(cert, &(int){0});
 
@@ -89,9 +96,48 @@ static enum q_err read_certificates(const char *path, const char *kind, STACK_OF
                       path, sk_X509_num(list) + 1, tls_openssl_reason());
     if (sk_X509_num(list) == 0)
         return q_fail(why, Q_ERR_INVALID,
-                      "The %s file %s holds no certificate in PEM form. If it is in DER form, convert it "
+                      "The %s file %s holds no certificate in PEM form. " PEM_TEXT_ADVICE
+                      " If it is in DER form, convert it "
                       "with: openssl x509 -inform DER -in FILE -out FILE.pem",
                       kind, path);
+    return Q_OK;
+}
+
+/*
+ * Reads every certificate in the file into the empty `list`. A block that OpenSSL by itself passes over, such
+ * as an indented one, never keeps the daemon from starting. If that block is of no use, there is a warning.
+ */
+static enum q_err read_certificates(const char *path, const char *kind, STACK_OF(X509) * list,
+                                    struct tls_material *m, struct q_failure *why)
+{
+    struct q_failure problem;
+    struct q_buf text = {0};
+    enum q_err err = read_file(path, kind, &text, why);
+    const uint8_t *bytes = q_buf_bytes(&text);
+    size_t stray_line = pem_text_stray_line(bytes, text.size);
+
+    if (err != Q_OK) {
+        wipe(&text);
+        return err;
+    }
+    err = decode_certificates(pem_text_open(bytes, text.size), path, kind, list, &problem);
+    if (err != Q_OK) {
+        while (sk_X509_num(list) > 0)
+            X509_free(sk_X509_pop(list));
+        if (decode_certificates(BIO_new_mem_buf(bytes, (int)text.size), path, kind, list, NULL) == Q_OK) {
+            tls_material_warn(m, problem.text);
+            err = Q_OK;
+        }
+    }
+    wipe(&text);
+    if (err != Q_OK)
+        return q_fail(why, err, "%s", problem.text);
+    if (stray_line != 0) {
+        (void)q_fail(&problem, Q_ERR_INVALID,
+                     "The certificate at line %zu of the %s file %s is skipped. " PEM_TEXT_ADVICE, stray_line,
+                     kind, path);
+        tls_material_warn(m, problem.text);
+    }
     return Q_OK;
 }
 
@@ -107,12 +153,15 @@ static int refuse_password(char *buf, int size, int writing, void *asked)
 static enum q_err read_key(const char *path, EVP_PKEY **key, struct q_failure *why)
 {
     bool encrypted = false;
-    enum q_err err;
-    BIO *bio;
+    struct q_buf text = {0};
+    enum q_err err = read_file(path, "private key", &text, why);
+    BIO *bio = err == Q_OK ? pem_text_open(q_buf_bytes(&text), text.size) : NULL;
 
-    err = open_file(path, "private key", &bio, why);
+    wipe(&text);
     if (err != Q_OK)
         return err;
+    if (bio == NULL)
+        return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory while reading %s.", path);
     *key = PEM_read_bio_PrivateKey(bio, NULL, refuse_password, &encrypted);
     BIO_free(bio);
     if (*key != NULL)
@@ -137,14 +186,14 @@ enum q_err tls_material_from_pem(const struct tls_source_pem *src, struct tls_ma
         m->source = NULL;
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory while loading credentials.");
     }
-    err = read_certificates(src->cert_file, "certificate", m->chain, why);
+    err = read_certificates(src->cert_file, "certificate", m->chain, m, why);
     if (err != Q_OK)
         return err;
     m->cert = sk_X509_shift(m->chain);
     err = read_key(src->key_file, &m->key, why);
     if (err != Q_OK)
         return err;
-    err = read_certificates(src->ca_file, "CA", m->trusted, why);
+    err = read_certificates(src->ca_file, "CA", m->trusted, m, why);
     if (err != Q_OK)
         return err;
     if (X509_check_private_key(m->cert, m->key) != 1)

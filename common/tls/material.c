@@ -39,22 +39,28 @@ enum q_err tls_material_chain_from(struct tls_material *m, const STACK_OF(X509) 
     return Q_OK;
 }
 
-void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, const char *path)
+void tls_material_warn(struct tls_material *m, const char *sentence)
 {
     const char *before = m->warning != NULL ? m->warning : "";
-    struct stat st;
     char *all;
-    const char *blank = before[0] != '\0' ? " " : "";
-    const char *how;
 
-    if (stat(path, &st) != 0 || (st.st_mode & (S_IROTH | S_IWOTH)) == 0)
-        return;
-    how = (st.st_mode & S_IROTH) != 0 ? "read" : "written";
-    if (asprintf(&all, "%s%sThe %s %s can be %s by every user of this machine: run chmod o= on it.", before,
-                 blank, kind, path, how) < 0)
+    if (asprintf(&all, "%s%s%s", before, before[0] != '\0' ? " " : "", sentence) < 0)
         return;
     free(m->warning);
     m->warning = all;
+}
+
+void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, const char *path)
+{
+    struct q_failure warning;
+    struct stat st;
+
+    if (stat(path, &st) != 0 || (st.st_mode & (S_IROTH | S_IWOTH)) == 0)
+        return;
+    (void)q_fail(&warning, Q_ERR_ACCESS,
+                 "The %s %s can be %s by every user of this machine: run chmod o= on it.", kind, path,
+                 (st.st_mode & S_IROTH) != 0 ? "read" : "written");
+    tls_material_warn(m, warning.text);
 }
 
 void tls_explain(char **error, const char *format, ...)

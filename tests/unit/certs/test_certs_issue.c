@@ -336,6 +336,28 @@ TEST(certificates_are_decoded_from_der_pem_and_exported_text)
     q_buf_fini(&exported);
 }
 
+TEST(indented_certificate_is_decoded_and_a_skipped_one_is_named)
+{
+    const struct world *w = *state;
+    struct q_buf text = {0};
+
+    q_buf_append(&text, "  ", 2);
+    assert_int_equal(certs_encode_pem(w->ca, &text, &why), Q_OK);
+    assert_int_equal(count(q_buf_bytes(&text), text.size), 1);
+    assert_int_equal(certs_check_nothing_skipped("FILE", q_buf_bytes(&text), text.size, &why), Q_OK);
+    assert_int_equal(certs_encode_der(w->ca, &text, &why), Q_OK);
+    assert_int_equal(certs_check_nothing_skipped("FILE", q_buf_bytes(&text), text.size, &why), Q_ERR_INVALID);
+
+    q_buf_reset(&text);
+    q_buf_append(&text, "\r\nca: ", 6);
+    assert_int_equal(certs_encode_pem(w->ca, &text, &why), Q_OK);
+    assert_int_equal(count(q_buf_bytes(&text), text.size), -1);
+    assert_non_null(strstr(why.text, "other text in its lines"));
+    assert_int_equal(certs_check_nothing_skipped("FILE", q_buf_bytes(&text), text.size, &why), Q_ERR_INVALID);
+    assert_non_null(strstr(why.text, "line 2 of FILE"));
+    q_buf_fini(&text);
+}
+
 TEST(decoding_the_wrong_kind_of_file_reports_what_it_contains)
 {
     const struct world *w = *state;

@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
+#include "common/base/array.h"
 #include "common/tls/credentials.h"
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/unit.h"
@@ -288,5 +289,89 @@ TEST(failing_load_accepts_null_for_the_error_message)
 
     unlink(f.src.pem.cert_file);
     assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &creds, NULL), Q_ERR_NOT_FOUND);
+    remove_files(&f);
+}
+
+/* Appends a certificate to a file, with `before` and `after` around each of its lines. */
+static void append_lines(const char *path, X509 *cert, const char *before, const char *after)
+{
+    FILE *file = fopen(path, "ae");
+    BIO *bio = BIO_new(BIO_s_mem());
+    char line[80];
+
+    assert_int_equal(PEM_write_bio_X509(bio, cert), 1);
+    while (BIO_gets(bio, line, sizeof(line)) > 0)
+        fprintf(file, "%s%.*s%s", before, (int)strcspn(line, "\n"), line, after);
+    fclose(file);
+    BIO_free(bio);
+}
+
+static void expect_loaded(const struct files *f, size_t ca_count, const char *warning)
+{
+    struct tls_credentials *creds;
+    const struct tls_facts *facts;
+
+    if (tls_credentials_load(&f->src, TLS_ROLE_SERVER, &creds, &why) != Q_OK)
+        fail_msg("%s", why.text);
+    facts = tls_credentials_facts(creds);
+    assert_int_equal(facts->ca_count, ca_count);
+    if (warning == NULL)
+        assert_null(facts->warning);
+    else
+        assert_non_null(strstr(facts->warning, warning));
+    assert_int_equal(ERR_peek_error(), 0);
+    tls_credentials_unref(creds);
+}
+
+TEST(second_ca_of_a_bundle_is_trusted_or_named)
+{
+    static const struct {
+        const char *before, *after;
+        size_t ca_count;
+        const char *warning;
+    } forms[] = {
+        {"    ", "\n", 2, NULL},
+        {"\t", " \r\n", 2, NULL},
+        {"\302\240", "\302\240\n", 2, NULL},
+        {"", "\n\n", 2, NULL},
+        {"", "\r", 2, NULL},
+        {"# ", "\n", 1, NULL},
+        {"> ", "\n", 1, "of the CA file"},
+        {"", " ", 1, "is skipped"},
+    };
+    struct test_cert second = test_cert_ca("Second CA");
+
+    for (size_t i = 0; i < ARRAY_COUNT(forms); i++) {
+        struct files f = make_files();
+
+        append_lines(f.src.pem.ca_file, second.cert, forms[i].before, forms[i].after);
+        expect_loaded(&f, forms[i].ca_count, forms[i].warning);
+        remove_files(&f);
+    }
+    test_cert_free(&second);
+}
+
+TEST(bundle_of_files_without_a_last_newline_is_read)
+{
+    struct test_cert second = test_cert_ca("Second CA");
+    struct files f = make_files();
+    struct stat st;
+
+    assert_int_equal(stat(f.src.pem.ca_file, &st), 0);
+    assert_int_equal(truncate(f.src.pem.ca_file, st.st_size - 1), 0);
+    append_lines(f.src.pem.ca_file, second.cert, "", "\n");
+    expect_loaded(&f, 2, NULL);
+    remove_files(&f);
+    test_cert_free(&second);
+}
+
+TEST(damaged_indented_block_gives_only_a_warning)
+{
+    struct files f = make_files();
+    FILE *file = fopen(f.src.pem.ca_file, "ae");
+
+    fputs("  -----BEGIN CERTIFICATE-----\n  AAAA\n  -----END CERTIFICATE-----\n", file);
+    fclose(file);
+    expect_loaded(&f, 1, "damaged (certificate 2");
     remove_files(&f);
 }
