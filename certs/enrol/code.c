@@ -9,6 +9,9 @@
 #include <openssl/rand.h>
 #include <openssl/sha.h>
 
+#include "common/base/one_line.h"
+#include "common/base/text.h"
+
 #define LENGTH 20
 #define GROUP 5
 
@@ -63,15 +66,28 @@ static const char *find_character(char typed)
     return upper == '\0' ? NULL : strchr(alphabet, upper);
 }
 
+/* Returns the size of the blank or hyphen at `typed`, or 0. Editors turn hyphens into U+2010 to U+2014. */
+static size_t separator_size(const char *typed)
+{
+    if (typed[0] == '-')
+        return 1;
+    if (text_starts_with(typed, "\xe2\x80") && typed[2] != '\0' &&
+        strchr("\x90\x91\x92\x93\x94", typed[2]) != NULL)
+        return 3;
+    return one_line_blank_size(typed, strlen(typed));
+}
+
 enum q_err code_read(const char *typed, char code[CODE_SIZE], struct q_failure *why)
 {
     uint8_t values[LENGTH] = {0};
     unsigned count = 0;
 
-    for (; *typed != '\0'; typed++) {
+    while (*typed != '\0') {
         const char *found = find_character(*typed);
+        size_t separator = separator_size(typed);
 
-        if (*typed == '-' || isspace((unsigned char)*typed))
+        typed += separator > 0 ? separator : 1;
+        if (separator > 0)
             continue;
         if (found == NULL)
             return q_fail(why, Q_ERR_INVALID, "The code is mistyped: character %u is not valid.", count + 1);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/control/request.h"
@@ -16,7 +17,7 @@ static enum q_err explain_no_connection(const char *socket, struct q_failure *wh
     if (arbiter_data_dir() != NULL)
         return q_fail(why, Q_ERR_CLOSED,
                       "The arbiter is not running. Start it with quorate arbiter --data %s.",
-                      arbiter_data_dir());
+                      shell_word(arbiter_data_dir()).text);
     if (access(COROSYNC_CONF, F_OK) == 0 && access(arbiter_path(ARBITER_PATH_CERTIFICATES), F_OK) != 0)
         return q_fail(why, Q_ERR_CLOSED, "This host is a node. Run this command on the arbiter's host.");
     return q_fail(why, Q_ERR_CLOSED,

@@ -8,6 +8,7 @@
 #include "certs/enrol/daemon.h"
 #include "certs/store/revoked.h"
 #include "common/base/array.h"
+#include "common/base/shell_word.h"
 
 #define DAEMON_TIMEOUT_MS 5000
 
@@ -118,7 +119,7 @@ static enum q_err check_enrollee(const struct search *s, const struct enrollee *
                       "one (totem.cluster_name), or use another arbiter. If the first cluster no longer "
                       "exists, run quorate %s %s on the arbiter, and invite again. If this node is part of "
                       "it, invite it again with --identity=%s",
-                      name, s->is_on_record ? "revoke" : "forget", name, text);
+                      name, s->is_on_record ? "revoke" : "forget", shell_operand(name).text, text);
     return Q_OK;
 }
 

@@ -13,6 +13,7 @@
 #include "certs/enrol/invitations.h"
 #include "certs/store/revoked.h"
 #include "common/base/array.h"
+#include "common/base/shell_word.h"
 
 /*
  * Unused invitations are kept this long after they expire, so that an expired code can be told from an
@@ -111,7 +112,7 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
                 "Note: the node \"%s\" could have joined again with a code that names no node, so all such "
                 "codes of the cluster \"%s\" were withdrawn (%u). If other nodes need a code, run: "
                 "quorate invite %s\n",
-                node, revocation->cluster, unnamed, revocation->cluster);
+                node, revocation->cluster, unnamed, shell_operand(revocation->cluster).text);
     return err;
 }
 
@@ -137,7 +138,7 @@ static enum q_err check_spelling(const struct invite_params *params, const struc
                 q_fail(why, Q_ERR_INVALID,
                        "There are codes for the cluster \"%s\", whose name differs from \"%s\" only in case. "
                        "Use that spelling, or withdraw them first: quorate revoke %s",
-                       one->cluster, params->cluster, one->cluster);
+                       one->cluster, params->cluster, shell_operand(one->cluster).text);
     }
     invitations_free(all);
     return err;
@@ -183,6 +184,21 @@ static enum q_err find_use(const struct invite_params *params, const STACK_OF(X5
     return err;
 }
 
+static void note_unknown_identity(const struct invite_params *params)
+{
+    const struct shell_word cluster = shell_operand(params->cluster);
+
+    fprintf(
+        stderr,
+        "Note: this arbiter did not know a cluster \"%s\" with the identity %s, and accepts it because you "
+        "gave it in full. If the nodes' certificates have a different identity, withdraw this code: ",
+        params->cluster, params->identity);
+    if (params->cluster[0] == '-') /* no option can follow the "--" before such a name */
+        fprintf(stderr, "quorate revoke --identity %s %s\n", params->identity, cluster.text);
+    else
+        fprintf(stderr, "quorate revoke %s --identity %s\n", cluster.text, params->identity);
+}
+
 /*
  * Finds or creates the identity of the requested cluster. A new identity is written to disk before any
  * certificate carries it. Identities that are revoked, or were never used, do not make the name ambiguous.
@@ -217,11 +233,7 @@ static enum q_err choose_identity(struct arbiter_stores *stores, const struct in
                   : identities_choose(&identities, params->cluster, wanted, identity, &known, why);
     identities_fini(&identities);
     if (err == Q_OK && !known)
-        fprintf(stderr,
-                "Note: this arbiter did not know a cluster \"%s\" with the identity %s, and accepts it "
-                "because you gave it in full. If the nodes' certificates have a different identity, withdraw "
-                "this code: quorate revoke %s --identity %s\n",
-                params->cluster, params->identity, params->cluster, params->identity);
+        note_unknown_identity(params);
     if (err == Q_ERR_NOT_FOUND)
         err = draw_identity(identity, why);
     return err == Q_OK && !known ? identities_add(&stores->invitations, params->cluster, identity, why) : err;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "certs/enrol/reach.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>
@@ -150,4 +151,18 @@ enum q_err certs_reach(const char *host, uint16_t port, int *fd, struct q_failur
                  strerror(error), advice_for(error));
     errno = error;
     return Q_ERR_CLOSED;
+}
+
+enum q_err certs_check_host(const char *host, struct q_failure *why)
+{
+    char address[INET6_ADDRSTRLEN + 1];
+    struct in6_addr parsed;
+
+    snprintf(address, sizeof(address), "%.*s", (int)strcspn(host, "%"), host);
+    if (strchr(host, ':') == NULL || inet_pton(AF_INET6, address, &parsed) == 1)
+        return Q_OK;
+    return q_fail(why, Q_ERR_INVALID,
+                  "\"%s\" is not a host name or an IP address. Give only that, without brackets, and give a "
+                  "port with --port.",
+                  host);
 }

@@ -17,6 +17,7 @@
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "common/control/json.h"
 #include "common/log/log.h"
@@ -130,8 +131,8 @@ static enum q_err find_invitation(struct enrol_session *v, const struct certs_di
         !enrollee_is_node(&v->enrollee, one->node))
         return REFUSE(v,
                       "the code is for node \"%s\", but this node is \"%s\". The code is still valid. Enter "
-                      "this node's own code, or get one with quorate invite %s %s",
-                      one->node, node, one->cluster, node);
+                      "this node's own code, or get one with quorate invite %s",
+                      one->node, node, shell_operands(one->cluster, node).text);
     one->ring = v->enrollee.ring;
     snprintf(one->used_from, sizeof(one->used_from), "%s", v->setting->peer);
     return check_records(v, directory, one);

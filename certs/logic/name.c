@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/base/one_line.h"
 #include "common/base/printable.h"
 
 /* Checks the rules that cluster names and node names share. Returns what is wrong, or NULL. */
@@ -50,6 +51,10 @@ const char *certs_node_name_problem(const char *name)
 
 bool certs_names_one_node(const char *name)
 {
+    for (const char *at = name; *at != '\0'; at++) {
+        if (one_line_odd_blank(at, strlen(at)) != NULL)
+            return false;
+    }
     return strpbrk(name, ",; |+&=@?[]{}()<>'\"") == NULL;
 }
 

@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "common/base/shell_word.h"
+
 enum q_err store_exists(const struct certs_place *place, const struct store_owner *owner,
                         struct q_failure *why)
 {
@@ -19,6 +21,7 @@ enum q_err store_open(struct certs_store *store, const struct certs_place *place
 {
     struct certs_directory *directory = &store->directory;
     enum q_err err = access == CERTS_CREATE ? Q_OK : store_exists(place, owner, why);
+    struct shell_word quoted;
 
     *store = (struct certs_store){.owner = owner, .directory = CERTS_DIRECTORY_CLOSED};
     store->form = place->form == CERTS_PEM ? &store_form_pem : &store_form_nss;
@@ -29,11 +32,12 @@ enum q_err store_open(struct certs_store *store, const struct certs_place *place
     if (err != Q_OK || place->form == CERTS_PEM || !certs_directory_has(directory, "cert8.db") ||
         certs_directory_has(directory, "cert9.db"))
         return err;
+    quoted = shell_word(place->dir);
     return q_fail(
         why, Q_ERR_BUSY,
         "%s holds a database of the old format (cert8.db). The daemon can use it as it is; to change it, "
         "convert it first: certutil -N -d sql:%s -f %s/pwdfile.txt -@ %s/pwdfile.txt",
-        place->dir, place->dir, place->dir, place->dir);
+        place->dir, quoted.text, quoted.text, quoted.text);
 }
 
 enum q_err store_load(struct certs_store *store, const struct certs_place *place,

@@ -53,7 +53,7 @@ static enum q_err log_in(struct nss_db *db, struct q_failure *why)
     if (!PK11_NeedLogin(db->slot))
         return Q_OK;
     (void)nss_read_password(certs_path(db->dir, "pwdfile.txt", path), password, sizeof(password));
-    if (PK11_CheckUserPassword(db->slot, password) != SECSuccess)
+    if (!nss_log_in(db->slot, password))
         err = q_fail(
             why, Q_ERR_ACCESS,
             "The certificate database %s does not open with the password in its file pwdfile.txt (the file "

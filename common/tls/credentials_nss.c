@@ -4,6 +4,7 @@
  * database read-only, copies what it needs, and shuts NSS down again, so that the next load sees changed
  * files.
  */
+#include "common/base/shell_word.h"
 #include "common/tls/credentials_internal.h"
 #include "common/tls/nss_objects.h"
 #include "common/tls/vetting.h"
@@ -91,7 +92,7 @@ static enum q_err log_in(struct nss_load *l)
         err = q_fail(l->why, errno == EACCES ? Q_ERR_ACCESS : Q_ERR_NOT_FOUND,
                      "The password file %s of the certificate database %s cannot be opened: %s.", path,
                      l->src->dir, strerror(errno));
-    if (err == Q_OK && PK11_NeedLogin(l->slot) && PK11_CheckUserPassword(l->slot, password) != SECSuccess)
+    if (err == Q_OK && PK11_NeedLogin(l->slot) && !nss_log_in(l->slot, password))
         err = q_fail(l->why, Q_ERR_ACCESS,
                      "The certificate database %s does not open with the password %s%s: %s.", l->src->dir,
                      which, path != NULL ? path : "; set a password file", nss_reason());
@@ -113,7 +114,7 @@ static enum q_err find_own(struct nss_load *l)
     return q_fail(l->why, Q_ERR_NOT_FOUND,
                   "There is no certificate \"%s\" in the database %s: list its contents with \"certutil -L "
                   "-d %s\", then correct the setting or import the certificate.",
-                  l->src->nickname, l->src->dir, l->src->dir);
+                  l->src->nickname, l->src->dir, shell_word(l->src->dir).text);
 }
 
 static bool is_trusted(const CERTCertificate *cert, enum tls_role role)
@@ -164,7 +165,7 @@ static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tl
         return q_fail(l->why, Q_ERR_INVALID,
                       "No CA in the database %s is trusted for %s certificates (flag %s in the list of "
                       "\"certutil -L -d %s\"): import the CA's certificate with trust CT,c,c.",
-                      l->src->dir, peer, role == TLS_ROLE_SERVER ? "T" : "C", l->src->dir);
+                      l->src->dir, peer, role == TLS_ROLE_SERVER ? "T" : "C", shell_word(l->src->dir).text);
     return Q_OK;
 }
 

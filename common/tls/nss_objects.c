@@ -22,6 +22,8 @@
 #include <secitem.h>
 
 #include "common/base/array.h"
+#include "common/base/one_line.h"
+#include "common/base/text.h"
 
 /*
  * Parameters for encrypting a key on its way into or out of NSS. The password is as random as an AES key, so
@@ -95,7 +97,6 @@ const char *nss_reason(void)
 
 bool nss_read_password(const char *path, char *password, size_t size)
 {
-    static const char token[] = "NSS Certificate DB:";
     FILE *file = fopen(path, "re");
 
     password[0] = '\0';
@@ -105,9 +106,23 @@ bool nss_read_password(const char *path, char *password, size_t size)
         password[0] = '\0';
     fclose(file);
     password[strcspn(password, "\r\n")] = '\0';
-    if (strncmp(password, token, sizeof(token) - 1) == 0)
-        memmove(password, password + sizeof(token) - 1, strlen(password) - (sizeof(token) - 1) + 1);
     return true;
+}
+
+static bool opens_with(PK11SlotInfo *slot, const char *line)
+{
+    static const char token[] = "NSS Certificate DB:";
+
+    return PK11_CheckUserPassword(slot, text_starts_with(line, token) ? line + strlen(token) : line) ==
+           SECSuccess;
+}
+
+bool nss_log_in(PK11SlotInfo *slot, char *password)
+{
+    /* If the database was made with this very file, certutil has taken a BOM for part of the password. */
+    if (text_starts_with(password, ONE_LINE_BOM) && opens_with(slot, password))
+        return true;
+    return opens_with(slot, one_line_password(password));
 }
 
 /* Returns whether certificate `a` is preferable to `b`: a valid one wins, and then the newer one. */

@@ -40,10 +40,16 @@ bool nss_find_user(const char *dir, struct nss_user *user);
 const char *nss_reason(void);
 
 /*
- * Reads the password from the first line of a file. Like certutil, it skips a token name before the password.
- * Returns false, with errno set, if the file cannot be opened. Wipe the password after use.
+ * Reads the password from the first line of a file. Returns false, with errno set, if the file cannot be
+ * opened. Wipe the password after use.
  */
 bool nss_read_password(const char *path, char *password, size_t size);
+
+/*
+ * Logs in with a line from nss_read_password(), which it may change. Like certutil, it skips a token name
+ * before the password. It also skips a byte order mark.
+ */
+bool nss_log_in(PK11SlotInfo *slot, char *password);
 
 /*
  * Finds a certificate with this nickname, and its private key. Repeated requests and imports can leave

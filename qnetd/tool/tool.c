@@ -3,6 +3,7 @@
  * The command line of corosync-qnetd-tool, and the commands that it shares with upstream's tool
  * (docs/spec/tools.md section 2).
  */
+#include "common/base/one_line.h"
 #include "qnetd/tool/tool.h"
 
 #include <stdio.h>
@@ -73,7 +74,7 @@ static bool user_agrees(uint32_t node_id)
             "If node %u is still running, this causes split brain and can destroy data.\n"
             "Is node %u switched off or fenced? Type yes to continue: ",
             node_id, node_id);
-    if (fgets(line, sizeof(line), stdin) != NULL && strcmp(line, "yes\n") == 0)
+    if (fgets(line, sizeof(line), stdin) != NULL && strcmp(one_line_trim(line), "yes") == 0)
         return true;
     fprintf(stderr, "Nothing was changed.\n");
     return false;

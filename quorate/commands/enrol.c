@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "certs/enrol/join.h"
+#include "certs/enrol/reach.h"
 #include "certs/tools/connect_test.h"
+#include "common/base/one_line.h"
 #include "common/base/well_known.h"
 #include "quorate/commands/describe.h"
 #include "quorate/gather/gather.h"
@@ -106,7 +108,7 @@ enum q_err run_enrol(struct call *call, struct q_failure *why)
 {
     const struct setup_options *options = &call->setup;
     const struct enrol_options *enrol = &call->enrol;
-    const char *host = call->words[1];
+    char host[TYPED_SIZE];
     char certified[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
     struct certs_place place;
     struct join_params params = {
@@ -115,6 +117,9 @@ enum q_err run_enrol(struct call *call, struct q_failure *why)
     const struct facts *facts;
     enum q_err err;
 
+    snprintf(host, sizeof(host), "%s", call->words[1]);
+    if (certs_check_host(one_line_trim(host), why) != Q_OK)
+        return Q_ERR_INVALID;
     if (enrol->cluster != NULL && certs_name_problem(enrol->cluster) != NULL)
         return q_fail(why, Q_ERR_INVALID, "The cluster name %s.", certs_name_problem(enrol->cluster));
     if (enrol->node != NULL && certs_node_name_problem(enrol->node) != NULL)

@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "certs/enrol/invite.h"
+#include "certs/enrol/reach.h"
+#include "common/base/one_line.h"
 #include "common/base/well_known.h"
 #include "common/os/kept_text.h"
 #include "common/control/json.h"
@@ -18,7 +20,7 @@
 
 struct line {
     const char *host;
-    char guessed[HOST_SIZE], port[32];
+    char buffer[2 * HOST_SIZE], port[32];
 };
 
 /*
@@ -107,10 +109,14 @@ static enum q_err choose_address(const struct setup_options *options, const json
                       "The arbiter listens only on %s, which other hosts cannot reach. Change its option -l, "
                       "or name a host that forwards to it with --host.",
                       address);
-    if (options->host != NULL)
-        line->host = options->host;
-    else
-        line->host = scope == SCOPE_ONE ? address : guess_host(line->guessed);
+    if (options->host != NULL) {
+        snprintf(line->buffer, sizeof(line->buffer), "%s", options->host);
+        line->host = one_line_trim(line->buffer);
+        if (certs_check_host(line->host, why) != Q_OK)
+            return Q_ERR_INVALID;
+    } else {
+        line->host = scope == SCOPE_ONE ? address : guess_host(line->buffer);
+    }
     if (!conf_edit_is_host(line->host))
         return q_fail(why, Q_ERR_INVALID, "Use --host to give the name or address of this arbiter.");
     if (port != 0 && port != ARBITER_PORT_DEFAULT)

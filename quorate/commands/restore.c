@@ -15,6 +15,7 @@
 #include "certs/enrol/invitations.h"
 #include "certs/x509/chain.h"
 #include "common/base/array.h"
+#include "common/base/shell_word.h"
 #include "common/control/json.h"
 #include "common/os/clock.h"
 #include "common/os/data_dir.h"
@@ -326,7 +327,7 @@ static enum q_err carry_out(struct restore *restore, struct q_failure *why)
         return undo(restore, cause.text, why);
     swap_finish(&restore->swap, restore->saved != NULL ? &restore->present : NULL);
     if (restore->saved != NULL)
-        printf("To go back, restore %s.\n", restore->saved);
+        printf("To go back, restore %s.\n", shell_word(restore->saved).text);
     puts("Notification targets are not in the backup. Check them with quorate notify.");
     puts(restore->has_unit
              ? "The arbiter is restored and running. Nodes reconnect once it has its old name or address."

@@ -4,6 +4,7 @@
  * a reboot. This is safe, because the arbiter discards the records of an earlier boot, and then waits for any
  * leases that may exist (qnetd/state/state_dir.h).
  */
+#include "common/base/shell_word.h"
 #include "quorate/data/data.h"
 
 #include <errno.h>
@@ -132,7 +133,7 @@ static void print_how_to_invite(uint32_t port)
     fprintf(stderr,
             "To add a cluster, run this on this host (in Docker, after \"docker exec CONTAINER\"):\n"
             "    %s --data %s invite CLUSTER NODE... --host=THIS_HOST%s\n",
-            program_invocation_name, arbiter_data_dir(),
+            shell_word(program_invocation_name).text, shell_word(arbiter_data_dir()).text,
             port != 0 ? kept_text(" --port=%u", (unsigned)port) : "");
 }
 

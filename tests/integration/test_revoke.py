@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Which name `quorate revoke` chooses. A fake arbiter says which certificates the nodes use."""
+"""What `quorate revoke` and `invite` choose and print. A fake arbiter says which certificates the nodes use."""
 
 import json
 import pathlib
@@ -55,3 +55,37 @@ def test_exact_name_is_preferred_to_a_shared_certificate():
     assert "codes of n2 in" in plan("n2", n1="", n2="n1")
     assert "codes of old in" in plan("n2", n1="n1", n2="old"), "no other node uses that certificate"
     assert "Warning: n1 is connected" in plan("n3", n1="n1", n3="n1"), "n3 has only the shared certificate"
+
+
+def invite_really(*words, status=0):
+    return run(BIN / "quorate/quorate", "invite", "--force", *words, status=status)
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("name", ["Lab DB", "$(touch x)", "-it's"])
+@sandboxed
+def test_printed_commands_name_the_same_cluster_in_a_shell(name):
+    def words_of(output, command):
+        """What a shell passes to the last such command in the output."""
+        line = output[output.rindex(f"quorate {command} ") :].split(" any node:")[0].split(" Run each")[0]
+        return run("sh", "-c", f'quorate() {{ printf "<%s>" "$@"; }}; {line}').replace("<-->", "")
+
+    run(BIN / "corosync-qnetd-certutil", "-i", "--pem")
+    identity = "01234567-0123-4123-8123-0123456789ab"
+    said = invite_really("--host=a", f"--identity={identity}", "--", name)
+    assert words_of(said, "revoke").replace(f"<--identity><{identity}>", "") == f"<revoke><{name}>"
+    assert words_of(invite_really("--host=a", "--", name.upper(), status=3), "revoke") == f"<revoke><{name}>"
+    invite_really("--host=a", "--", name, "n1")
+    said = run(BIN / "quorate/quorate", "revoke", "--force", "--", name, "n1")
+    assert words_of(said, "invite") == f"<invite><{name}>"
+
+
+@pytest.mark.ci
+@sandboxed
+def test_invite_prints_only_commands_that_can_work():
+    run(BIN / "corosync-qnetd-certutil", "-i", "--pem")
+    for host in ("10.0.0.5:5403", "nas:5403", "[fd00::5]:5403", "[fd00::5]", "1:2:3:4:5:6:7:8:5403", "tcp://nas"):
+        assert "--port" in invite_really(f"--host={host}", "alpha", status=3)
+    for host in ("fd00::5", "fe80::5%eth0", "nas"):
+        assert f"join {host} code" in invite_really(f"--host=\u00a0{host} ", "alpha")
+    assert "one node" in invite_really("--host=nas", "alpha", "n1\u00a0n2", status=3)

@@ -56,6 +56,17 @@ TEST_WITH(code_parsing_tolerates_lower_case_spaces_and_look_alike_letters, NULL,
     }
 }
 
+TEST_WITH(code_parsing_tolerates_the_blanks_and_dashes_of_editors, NULL, NULL)
+{
+    char code[CODE_SIZE], again[CODE_SIZE], typed[3 * CODE_SIZE];
+
+    assert_true(code_new(code));
+    snprintf(typed, sizeof(typed), "\357\273\277\302\240%.5s\342\200\221%.5s\342\200\223%s\342\200\213\r\n",
+             code, code + 6, code + 12);
+    good(code_read(typed, again, &why));
+    assert_string_equal(again, code);
+}
+
 TEST_WITH(typo_in_a_code_is_detected_locally, NULL, NULL)
 {
     static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";

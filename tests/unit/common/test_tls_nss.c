@@ -236,6 +236,22 @@ TEST(protected_database_opens_only_with_the_right_password_file)
     remove_world(&w);
 }
 
+TEST(password_file_with_a_byte_order_mark_works_whether_or_not_certutil_has_seen_it)
+{
+    static const char marked[] = "\357\273\277correct horse \r\n";
+
+    if (!have_tools())
+        skip();
+    for (int has_seen = 0; has_seen <= 1; has_seen++) {
+        struct world w = make_world(has_seen ? marked : "correct horse \n");
+        struct tls_credentials_source src = arbiter_source(&w, w.password);
+
+        test_write_text(w.password, marked);
+        tls_credentials_unref(load(&src, TLS_ROLE_SERVER));
+        remove_world(&w);
+    }
+}
+
 TEST(handshake_succeeds_with_an_elliptic_curve_key)
 {
     struct world w;
