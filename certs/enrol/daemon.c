@@ -44,6 +44,8 @@ enum q_err daemon_ask(const struct daemon_request *request, struct control_answe
         return Q_OK;
     if (answer->outcome == CONTROL_CANNOT_CONNECT)
         return explain_no_connection(socket, why);
+    if (answer->is_busy)
+        return q_fail(why, Q_ERR_AGAIN, "The arbiter is busy with other commands. Try again.");
     size = answer->body.size;
     if (answer->outcome != CONTROL_REFUSED || size == 0)
         return q_fail(why, Q_ERR_AGAIN, "The arbiter does not answer. Run quorate doctor.");

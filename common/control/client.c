@@ -14,6 +14,7 @@
 #include "common/os/clock.h"
 
 #define READ_SIZE 16384
+#define BUSY_PAUSE_MS 20
 
 /* Records the failure, and returns false. */
 static bool fail(struct control_answer *answer, enum control_outcome outcome, const char *text)
@@ -83,6 +84,7 @@ static bool send_request(int fd, const char *request, size_t size, uint64_t dead
             request += count;
             size -= (size_t)count;
         } else if (errno == EPIPE || errno == ECONNRESET) {
+            answer->is_busy = true;
             return true; /* the daemon may have replied before it closed, so go on to read */
         } else if (errno != EAGAIN && errno != EINTR) {
             return fail(answer, CONTROL_INTERNAL, "The request could not be sent; try again");
@@ -108,6 +110,8 @@ static bool receive_all(int fd, uint64_t deadline_ms, struct control_answer *ans
         if (count > 0) {
             q_buf_commit(&answer->body, (size_t)count);
         } else if (count == 0 || errno == ECONNRESET) {
+            /* Linux resets the connection if the daemon has closed it with our request unread. */
+            answer->is_busy = (answer->is_busy || count < 0) && answer->body.size == 0;
             return true;
         } else if (errno != EAGAIN && errno != EINTR) {
             return fail(answer, CONTROL_NO_REPLY, strerror(errno));
@@ -127,7 +131,9 @@ static void read_status_line(struct control_answer *answer)
     size_t used = 0;
 
     if (answer->body.size == 0) {
-        fail(answer, CONTROL_NO_REPLY, "The daemon closed the connection without answering");
+        fail(answer, CONTROL_NO_REPLY,
+             answer->is_busy ? "The daemon is busy with other clients (ipc_max_clients); try again"
+                             : "The daemon closed the connection without answering");
         return;
     }
     if (length > CONTROL_STATUS_LINE_MAX) {
@@ -151,10 +157,9 @@ static void read_status_line(struct control_answer *answer)
         printable_disarm(answer->body.data + answer->body.start, answer->body.size, true);
 }
 
-void control_ask(const char *path, const char *request, size_t size, uint64_t timeout_ms,
-                 struct control_answer *answer)
+static void ask_once(const char *path, const char *request, size_t size, uint64_t deadline_ms,
+                     struct control_answer *answer)
 {
-    uint64_t deadline_ms = clock_monotonic_ms() + timeout_ms;
     int fd;
 
     *answer = (struct control_answer){.outcome = CONTROL_OK};
@@ -166,6 +171,20 @@ void control_ask(const char *path, const char *request, size_t size, uint64_t ti
     else if (send_request(fd, request, size, deadline_ms, answer) && receive_all(fd, deadline_ms, answer))
         read_status_line(answer);
     close(fd);
+}
+
+void control_ask(const char *path, const char *request, size_t size, uint64_t timeout_ms,
+                 struct control_answer *answer)
+{
+    uint64_t start_ms = clock_monotonic_ms();
+
+    for (;;) {
+        ask_once(path, request, size, start_ms + timeout_ms, answer);
+        if (!answer->is_busy || clock_monotonic_ms() >= start_ms + timeout_ms / 2)
+            return;
+        control_answer_fini(answer);
+        usleep(BUSY_PAUSE_MS * 1000);
+    }
 }
 
 void control_answer_fini(struct control_answer *answer)

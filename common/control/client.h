@@ -30,6 +30,7 @@ enum control_outcome {
 struct control_answer {
     enum control_outcome outcome;
     bool is_denied; /* with CONTROL_CANNOT_CONNECT: permission was denied */
+    bool is_busy;   /* with CONTROL_NO_REPLY: the daemon runs, but has turned us away again and again */
     /* The body is safe for a terminal: printable_disarm() has been applied to its lines. */
     struct q_buf body;
     char error_text[CONTROL_ERR_SIZE]; /* what went wrong, without the program's name */
@@ -38,6 +39,9 @@ struct control_answer {
 /*
  * Sends the request (with its final newline) to the socket at `path`. Always call control_answer_fini
  * afterwards.
+ *
+ * A daemon with too many clients hangs up without reading the request, which is therefore safe to repeat. That
+ * is tried for half of the timeout, so that a caller with the same timeout still learns that it is busy.
  */
 void control_ask(const char *path, const char *request, size_t size, uint64_t timeout_ms,
                  struct control_answer *answer);

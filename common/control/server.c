@@ -10,12 +10,16 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/base/log_budget.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/os/loop_timer.h"
 
 #define READ_SIZE 256
 #define ACCEPTS_PER_TURN 16
+/* A refused tool tries again many times a second, so refusals are logged sparingly. */
+#define REFUSALS_BURST 3
+#define REFUSALS_REFILL_MS 60000
 
 struct control_client {
     struct control_server *server;
@@ -34,6 +38,7 @@ struct control_server {
     struct control_client *clients;
     uint64_t client_count;
     struct loop_timer timer; /* due at the oldest client's deadline, or earlier */
+    struct log_budget refusals;
 };
 
 static int32_t on_client(int32_t fd, int32_t revents, void *data);
@@ -173,14 +178,36 @@ static bool dismiss_silent(struct control_server *server)
     return true;
 }
 
-static void add_client(struct control_server *server, int fd)
+static bool is_full(const struct control_server *server)
 {
     uint64_t clients_max = server->config.options->ipc_max_clients;
-    struct control_client *client;
 
-    if (clients_max != 0 && server->client_count >= clients_max && !dismiss_silent(server)) {
-        log_line(LOG_ERR, "Control socket: a client was refused: there are %llu already (ipc_max_clients)",
-                 (unsigned long long)server->client_count);
+    return clients_max != 0 && server->client_count >= clients_max;
+}
+
+/* Returns whether a client has sent something that the loop is about to read. */
+static bool has_unread_request(const struct control_server *server)
+{
+    char byte;
+
+    for (const struct control_client *client = server->clients; client != NULL; client = client->next) {
+        if (!client->answered && recv(client->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) >= 0)
+            return true;
+    }
+    return false;
+}
+
+static void add_client(struct control_server *server, int fd)
+{
+    struct control_client *client;
+    uint64_t left_out;
+
+    if (is_full(server) && !dismiss_silent(server)) {
+        if (log_budget_take(&server->refusals, REFUSALS_BURST, REFUSALS_REFILL_MS, clock_monotonic_ms(),
+                            &left_out))
+            log_line(LOG_WARNING,
+                     "Control socket: a client was refused: there are %llu already (ipc_max_clients)",
+                     (unsigned long long)server->client_count);
         close(fd);
         return;
     }
@@ -208,8 +235,12 @@ static int32_t on_listener(int32_t fd, int32_t revents, void *data)
 {
     (void)revents;
     for (int i = 0; i < ACCEPTS_PER_TURN; i++) {
-        int client_fd = accept4(fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int client_fd;
 
+        /* Those requests will soon make room. Until then, new clients wait in the backlog. */
+        if (is_full(data) && has_unread_request(data))
+            break;
+        client_fd = accept4(fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (client_fd < 0)
             break;
         add_client(data, client_fd);

@@ -3,6 +3,8 @@
  * Tests how a tool reacts to a daemon that answers, hangs up, hangs, or sends garbage. (docs/spec/defects.md,
  * tools 1 and 2.).
  */
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -115,6 +117,53 @@ TEST(hangup_by_the_daemon_is_reported_as_no_reply)
     ask("", &answer);
     assert_int_equal(answer.outcome, CONTROL_NO_REPLY);
     assert_true(answer.error_text[0] != '\0');
+    assert_false(answer.is_busy);
+    control_answer_fini(&answer);
+}
+
+/* Starts a daemon that turns away `count` clients, as one with too many does, and answers the next. */
+static pid_t start_busy_daemon(unsigned count)
+{
+    pid_t daemon = fork();
+
+    assert_true(daemon >= 0);
+    while (daemon == 0) {
+        int fd = accept(listener, NULL, NULL);
+        char request[16];
+
+        /* Hang up now before, now after the request has arrived. */
+        if (count % 2 == 0)
+            (void)poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, TIMEOUT_MS);
+        if (count-- == 0)
+            _exit(recv(fd, request, sizeof(request), 0) > 0 && send(fd, "OK\n", 3, 0) == 3 ? 0 : 1);
+        close(fd);
+    }
+    return daemon;
+}
+
+TEST(request_that_a_busy_daemon_has_not_read_is_repeated)
+{
+    pid_t daemon = start_busy_daemon(4);
+    struct control_answer answer;
+
+    control_ask(path, "status\n", 7, TIMEOUT_MS, &answer);
+    kill(daemon, SIGKILL);
+    waitpid(daemon, NULL, 0);
+    assert_int_equal(answer.outcome, CONTROL_OK);
+    assert_false(answer.is_busy);
+    control_answer_fini(&answer);
+}
+
+TEST(daemon_that_stays_busy_is_not_called_hung)
+{
+    pid_t daemon = start_busy_daemon(100000);
+    struct control_answer answer;
+
+    control_ask(path, "status\n", 7, 4000, &answer);
+    kill(daemon, SIGKILL);
+    waitpid(daemon, NULL, 0);
+    assert_int_equal(answer.outcome, CONTROL_NO_REPLY);
+    assert_true(answer.is_busy);
     control_answer_fini(&answer);
 }
 
