@@ -397,6 +397,20 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
     return object;
 }
 
+/*
+ * Returns whether a page is full. Votes wait while it is written, so it also ends once its clusters have
+ * nodes_max nodes. A request without a limit gets everything.
+ */
+static bool is_page_full(uint64_t clusters, uint64_t limit, size_t nodes, size_t nodes_max)
+{
+    return clusters >= limit || (limit != UINT64_MAX && nodes >= nodes_max);
+}
+
+static size_t count_nodes(const json_t *cluster)
+{
+    return json_array_size(json_object_get(cluster, "nodes"));
+}
+
 static void write_page(const struct status_source *source, json_t *clusters, bool has_more, uint64_t next,
                        struct q_buf *out)
 {
@@ -413,6 +427,7 @@ void status_list_json(const struct status_source *source, struct wire_bytes clus
     const struct cluster *cluster = arbiter_first_cluster(source->arbiter);
     json_t *clusters = json_array();
     uint64_t index = 0;
+    size_t nodes = 0;
 
     if (cluster_name.data != NULL) {
         cluster = arbiter_find_cluster(source->arbiter, cluster_name);
@@ -423,8 +438,11 @@ void status_list_json(const struct status_source *source, struct wire_bytes clus
     }
     for (; cluster != NULL && index < offset; index++)
         cluster = arbiter_next_cluster(cluster);
-    for (; cluster != NULL && index - offset < limit; index++) {
-        q_json_append(&clusters, cluster_value(source, cluster));
+    for (; cluster != NULL && !is_page_full(index - offset, limit, nodes, STATUS_LIST_PAGE_NODES); index++) {
+        json_t *value = cluster_value(source, cluster);
+
+        nodes += count_nodes(value);
+        q_json_append(&clusters, value);
         cluster = arbiter_next_cluster(cluster);
     }
     write_page(source, clusters, cluster != NULL, index, out);
@@ -568,10 +586,18 @@ void status_overview_json(const struct status_source *source, uint64_t offset, u
     const struct roster_cluster *entry = TAILQ_FIRST(&source->roster->clusters);
     json_t *clusters = json_array();
     uint64_t index = 0;
+    size_t nodes = 0;
 
-    for (; entry != NULL && (index < offset || index - offset < limit); index++) {
-        if (index >= offset && (entry->connections > 0 || entry->is_vanished))
-            q_json_append(&clusters, overview_value(source, entry));
+    for (; entry != NULL && index < offset; index++)
+        entry = TAILQ_NEXT(entry, all);
+    for (; entry != NULL && !is_page_full(index - offset, limit, nodes, STATUS_OVERVIEW_PAGE_NODES);
+         index++) {
+        if (entry->connections > 0 || entry->is_vanished) {
+            json_t *value = overview_value(source, entry);
+
+            nodes += count_nodes(value);
+            q_json_append(&clusters, value);
+        }
         entry = TAILQ_NEXT(entry, all);
     }
     write_page(source, clusters, entry != NULL, index, out);

@@ -51,6 +51,11 @@ void status_list_text(const struct status_source *source, bool verbose, struct w
 
 /* Appends the status as JSON. Without memory, out->failed is set. */
 void status_json(const struct status_source *source, struct q_buf *out);
+
+/* Unless `limit` is UINT64_MAX, a page ends with the cluster that brings it to this many nodes. */
+#define STATUS_LIST_PAGE_NODES 200
+#define STATUS_OVERVIEW_PAGE_NODES 2000
+
 /* Appends at most `limit` clusters from index `offset` on; "next" tells where the next page begins. */
 void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
                       uint64_t limit, struct q_buf *out);

@@ -16,7 +16,11 @@ static json_t *parse(const struct control_answer *answer, size_t *budget, enum t
         return value;
     json_decref(value);
     if (*budget == 0) {
-        fprintf(stderr, TOOL_PROGRAM ": The answer is too large: ask for one cluster at a time\n");
+        fprintf(
+            stderr,
+            TOOL_PROGRAM
+            ": The answer is too large for the limit of %zu MiB of memory: ask for one cluster at a time\n",
+            CONTROL_JSON_BUDGET >> 20);
         *status = TOOL_EXIT_UNREACHABLE;
         return NULL;
     }

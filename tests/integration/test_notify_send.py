@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What `quorate notify` sends to each kind of target, and how it takes their answers. No daemon runs."""
+"""What `quorate notify` sends to each kind of target, and how it takes their answers."""
 
 import contextlib
 import email
@@ -68,12 +68,15 @@ def install_sendmail(script):
 
 @contextlib.contextmanager
 def sender():
-    with subprocess.Popen([QUORATE, "notify", "--run"]) as process:
-        try:
-            wait_for("the sender", (DATA / "run/notify/socket").exists, 30)
-            yield
-        finally:
-            process.kill()
+    """An arbiter runs too. Otherwise an alert about it would make the sender retry its other messages at once."""
+    with subprocess.Popen([BIN / "corosync-qnetd", "-f"]) as arbiter:
+        with subprocess.Popen([QUORATE, "notify", "--run"]) as process:
+            try:
+                wait_for("the sender", (DATA / "run/notify/socket").exists, 30)
+                yield
+            finally:
+                process.kill()
+                arbiter.kill()
 
 
 def leave_message(address):
@@ -126,7 +129,7 @@ def test_deferred_message_is_sent_again_when_the_server_asks():
     waiting = leave_message(url)
     with sender():
         wait_for("the delivery", lambda: not waiting.exists(), 45)
-    assert len(Receiver.requests) >= 4 and Receiver.requests[1].time - Receiver.requests[0].time > 1.9
+    assert len(Receiver.requests) == 4 and Receiver.requests[1].time - Receiver.requests[0].time > 1.9
 
 
 @sandboxed
@@ -138,7 +141,7 @@ def test_mail_is_sent_again_soon_after_a_temporary_failure():
     waiting = leave_message("root")
     with sender():
         wait_for("the delivery", lambda: not waiting.exists(), 45)
-    assert len((WORK / "runs").read_text()) >= 3
+    assert len((WORK / "runs").read_text()) == 3
 
 
 @sandboxed
