@@ -129,12 +129,12 @@ enum q_err holders_check(const struct holders_sources *sources, const struct inv
     struct search s = {.sources = sources, .wanted = invitation};
     struct invitation *all = NULL;
     STACK_OF(X509) *issued = NULL;
-    enum q_err err = certs_ca_issued(sources->ca, &issued, NULL, why);
+    enum q_err err = certs_ca_issued_to(sources->ca, invitation->cluster, NULL, &issued, why);
 
     for (int i = 0; i < sk_X509_num(issued); i++)
         (void)note_certificate(&s, sk_X509_value(issued, i));
     if (err == Q_OK)
-        err = invitations_read(sources->invitations, &all, why);
+        err = invitations_read_of(sources->invitations, invitation->cluster, NULL, &all, why);
     if (err == Q_OK)
         err = note_invitations(&s, all, why);
     if (err == Q_OK) {

@@ -26,8 +26,7 @@ static void note(struct identities *to, const char *name, const struct cluster_i
 {
     struct identities_entry *entry;
 
-    if (!cluster_identity_is_set(identity) || certs_name_problem(name) != NULL ||
-        name_of(to, identity) != NULL)
+    if (!cluster_identity_is_set(identity) || certs_name_problem(name) != NULL)
         return;
     if (!ARRAY_HAS_ROOM(to->items, to->count, to->capacity)) {
         to->failed = true;
@@ -55,7 +54,7 @@ static void note_certificate(struct identities *to, const X509 *cert)
 
     if (tls_peer_names_new(cert, &names, NULL) != Q_OK)
         return;
-    if (names->count == 1)
+    if (names->count == 1 && name_of(to, &names->cluster) == NULL)
         note(to, names->names[0], &names->cluster);
     tls_peer_names_free(names);
 }

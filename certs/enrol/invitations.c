@@ -150,22 +150,32 @@ static bool decode(const json_t *json, struct invitation *out)
     return (out->certificate != NULL) == (used != 0);
 }
 
+/* Decodes the text of an invitation's file. Returns false if it is damaged. */
+static bool parse(const struct q_buf *text, const char *id, struct invitation *out)
+{
+    json_t *json = json_loadb((const char *)q_buf_bytes(text), text->size, 0, NULL);
+    bool is_valid;
+
+    *out = (struct invitation){.used_s = 0};
+    copy(out->id, sizeof(out->id), id);
+    is_valid = decode(json, out);
+    if (!is_valid)
+        invitation_fini(out);
+    json_decref(json);
+    return is_valid;
+}
+
 enum q_err invitation_read(const struct certs_directory *directory, const char *id, struct invitation *out,
                            struct q_failure *why)
 {
     char name[FILE_SIZE];
     struct q_buf text = {0};
     enum q_err err = certs_directory_read(directory, file_of(id, name), &text, why);
-    json_t *json = json_loadb((const char *)q_buf_bytes(&text), text.size, 0, NULL);
 
     *out = (struct invitation){.used_s = 0};
-    copy(out->id, sizeof(out->id), id);
-    if (err == Q_OK && !decode(json, out)) {
-        invitation_fini(out);
+    if (err == Q_OK && !parse(&text, id, out))
         err =
             q_fail(why, Q_ERR_INVALID, "The invitation %s/%s is damaged: remove it.", directory->path, name);
-    }
-    json_decref(json);
     certs_buf_clean(&text);
     return err;
 }
@@ -178,30 +188,77 @@ enum q_err invitation_remove(struct certs_directory *directory, const struct inv
     return certs_directory_remove(directory, file_of(invitation->id, name), why);
 }
 
-/* ---- all invitations ---- */
+/* ---- sifting ---- */
 
-enum q_err invitations_read(const struct certs_directory *directory, struct invitation **list,
-                            struct q_failure *why)
+/*
+ * Used invitations are kept for good, so there may be thousands, and decoding one takes far longer than reading
+ * it. These functions tell from a file's text that it is of no interest. If in doubt, they let it be decoded.
+ */
+
+/* Returns whether the name may be one of the strings in a JSON text. */
+static bool may_name(const char *text, const char *cluster)
 {
+    size_t length = strlen(cluster);
+
+    if (strstr(text, "\\u") != NULL || strpbrk(cluster, "\"\\") != NULL)
+        return true;
+    for (const char *at = text; (at = strchr(at, '"')) != NULL;) {
+        if (strncasecmp(++at, cluster, length) == 0 && at[length] == '"')
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the text is that of a redeemed code, whose certificate the CA has on record. */
+static bool is_settled(const char *text, const struct certs_ca *ca)
+{
+    static const char begin[] = "\"certificate\": \"-----BEGIN CERTIFICATE-----\\n", code[] = "\"code\": \"";
+    const char *pem = strstr(text, begin), *member = strstr(text, code);
+    ASN1_INTEGER *serial;
+    bool is_recorded;
+
+    if (pem == NULL || member == NULL || member[strlen(code)] == '"')
+        return false;
+    serial = certs_peek_serial(pem + strlen(begin));
+    is_recorded = serial != NULL && certs_ca_has_number(ca, serial);
+    ASN1_INTEGER_free(serial);
+    return is_recorded;
+}
+
+/* ---- lists ---- */
+
+enum q_err invitations_read_of(const struct certs_directory *directory, const char *cluster,
+                               const struct certs_ca *ca, struct invitation **list, struct q_failure *why)
+{
+    struct q_buf file = {0};
     DIR *dir;
     enum q_err err = certs_directory_list(directory, ".", &dir, why);
 
     *list = NULL;
     for (const char *name; (name = certs_directory_next(dir, "*" ENDING)) != NULL;) {
-        struct invitation *one = malloc(sizeof(*one));
+        struct invitation *one;
         char id[CODE_ID_SIZE];
+        const char *text;
 
         copy(id, sizeof(id), name);
+        q_buf_reset(&file);
+        if (strcmp(name + strlen(id), ENDING) != 0 ||
+            certs_directory_read(directory, name, &file, NULL) != Q_OK)
+            continue;
+        text = (const char *)q_buf_bytes(&file);
+        if (cluster != NULL && !may_name(text, cluster) && (ca == NULL || is_settled(text, ca)))
+            continue;
+        one = malloc(sizeof(*one));
         if (one == NULL) {
             err = certs_fail_memory(why);
-        } else if (strcmp(name + strlen(id), ENDING) == 0 &&
-                   invitation_read(directory, id, one, NULL) == Q_OK) {
+        } else if (parse(&file, id, one)) {
             one->next = *list;
             *list = one;
         } else {
             free(one);
         }
     }
+    certs_buf_clean(&file);
     if (err != Q_OK) {
         invitations_free(*list);
         *list = NULL;
@@ -209,13 +266,19 @@ enum q_err invitations_read(const struct certs_directory *directory, struct invi
     return err;
 }
 
-struct invitation *invitations_readable(void)
+enum q_err invitations_read(const struct certs_directory *directory, struct invitation **list,
+                            struct q_failure *why)
+{
+    return invitations_read_of(directory, NULL, NULL, list, why);
+}
+
+struct invitation *invitations_readable(const char *cluster)
 {
     struct invitation *list = NULL;
     struct certs_directory directory;
 
     if (certs_directory_open(&directory, INVITATIONS_DIR, CERTS_READ, NULL, NULL) == Q_OK)
-        (void)invitations_read(&directory, &list, NULL);
+        (void)invitations_read_of(&directory, cluster, NULL, &list, NULL);
     certs_directory_close(&directory);
     return list;
 }
@@ -235,7 +298,7 @@ enum q_err invitations_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, 
                               struct q_failure *why)
 {
     enum q_err err = certs_ca_issued(ca, out, unreadable, why);
-    struct invitation *list = err == Q_OK ? invitations_readable() : NULL;
+    struct invitation *list = err == Q_OK ? invitations_readable(NULL) : NULL;
 
     for (struct invitation *one = list; one != NULL; one = one->next) {
         if (one->certificate != NULL && !certs_ca_has_record(ca, one->certificate) &&

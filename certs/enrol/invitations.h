@@ -97,8 +97,22 @@ enum q_err invitation_remove(struct certs_directory *directory, const struct inv
 /* Reads all undamaged invitations, in no order. *list is NULL on failure; free it with invitations_free. */
 enum q_err invitations_read(const struct certs_directory *directory, struct invitation **list,
                             struct q_failure *why);
-/* Reads the invitations in INVITATIONS_DIR, without a lock. Returns NULL if the caller may not read them. */
-struct invitation *invitations_readable(void);
+
+/*
+ * Reads like invitations_read, but is fast because it decodes little more than the invitations for this name,
+ * in any case. The list may have a few others, so the caller still has to compare the names.
+ *
+ * Unless `ca` is NULL, the list also has all invitations that may need tidying: unused ones, renewals, and those
+ * whose certificate `ca` has not recorded.
+ */
+enum q_err invitations_read_of(const struct certs_directory *directory, const char *cluster,
+                               const struct certs_ca *ca, struct invitation **list, struct q_failure *why);
+
+/*
+ * Reads the invitations in INVITATIONS_DIR, without a lock: all if `cluster` is NULL, or else as
+ * invitations_read_of does. Returns NULL if the caller may not read them.
+ */
+struct invitation *invitations_readable(const char *cluster);
 void invitations_free(struct invitation *list);
 
 /*

@@ -46,26 +46,37 @@ enum q_err invite_parse_time(const char *text, int64_t *seconds)
 
 /* ---- earlier invitations ------------------------------------------------------------------------------- */
 
-static enum q_err settle(struct arbiter_stores *stores, struct q_failure *why)
+/* Records new certificates, removes the files that are no longer needed, and keeps the cluster's others. */
+static enum q_err settle(struct arbiter_stores *stores, const char *cluster, struct q_failure *why)
 {
     struct certs_directory *directory = &stores->invitations;
     int64_t now_s = time(NULL);
-    struct invitation *all;
-    enum q_err err = invitations_read(directory, &all, why);
+    struct invitation *rest;
+    enum q_err err = invitations_read_of(directory, cluster, stores->ca, &rest, why);
 
-    for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
+    while (err == Q_OK && rest != NULL) {
+        struct invitation *one = rest;
+        bool is_over = one->code[0] == '\0' || (one->used_s == 0 && one->expires_s < now_s - REMEMBERED_S);
+
+        rest = one->next;
+        one->next = NULL;
         if (one->certificate != NULL)
             err = certs_ca_record(stores->ca, one->certificate, why);
-        if (err == Q_OK &&
-            (one->code[0] == '\0' || (one->used_s == 0 && one->expires_s < now_s - REMEMBERED_S)))
+        if (err == Q_OK && is_over)
             err = invitation_remove(directory, one, why);
+        if (!is_over && cluster != NULL && certs_name_same(one->cluster, cluster)) {
+            one->next = stores->of_cluster;
+            stores->of_cluster = one;
+        } else {
+            invitations_free(one);
+        }
     }
-    invitations_free(all);
+    invitations_free(rest);
     return err;
 }
 
-enum q_err arbiter_stores_open(const struct certs_place *place, struct arbiter_stores *stores,
-                               struct q_failure *why)
+enum q_err arbiter_stores_open(const struct certs_place *place, const char *cluster,
+                               struct arbiter_stores *stores, struct q_failure *why)
 {
     enum q_err err;
 
@@ -74,24 +85,24 @@ enum q_err arbiter_stores_open(const struct certs_place *place, struct arbiter_s
     err = certs_ca_open(place, CERTS_CHANGE, &stores->ca, why);
     if (err == Q_OK)
         err = invitations_open(&stores->invitations, why);
-    return err == Q_OK ? settle(stores, why) : err;
+    return err == Q_OK ? settle(stores, cluster, why) : err;
 }
 
 void arbiter_stores_close(struct arbiter_stores *stores)
 {
+    invitations_free(stores->of_cluster);
     certs_directory_close(&stores->invitations);
     certs_ca_close(stores->ca);
 }
 
-enum q_err invite_withdraw(struct certs_directory *directory, const struct revocation *revocation,
+enum q_err invite_withdraw(struct arbiter_stores *stores, const struct revocation *revocation,
                            struct q_failure *why)
 {
     const char *node = revocation->node;
-    struct invitation *all;
     unsigned unnamed = 0;
-    enum q_err err = invitations_read(directory, &all, why);
+    enum q_err err = Q_OK;
 
-    for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
+    for (const struct invitation *one = stores->of_cluster; err == Q_OK && one != NULL; one = one->next) {
         /*
          * Withdraw codes that name no node too. The revoked node may have one, and could rejoin under any
          * name.
@@ -104,9 +115,8 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
         if (one->used_s != 0 || !revocation_covers(revocation, &subject))
             continue;
         unnamed += names_none;
-        err = invitation_remove(directory, one, why);
+        err = invitation_remove(&stores->invitations, one, why);
     }
-    invitations_free(all);
     if (unnamed > 0)
         fprintf(stderr,
                 "Note: the node \"%s\" could have joined again with a code that names no node, so all such "
@@ -126,21 +136,18 @@ static enum q_err check_spelling(const struct invite_params *params, const struc
                                  struct q_failure *why)
 {
     int64_t now_s = time(NULL);
-    struct invitation *all;
-    enum q_err err = invitations_read(&stores->invitations, &all, why);
+    enum q_err err = Q_OK;
 
-    for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
+    for (const struct invitation *one = stores->of_cluster; err == Q_OK && one != NULL; one = one->next) {
         bool is_open = one->used_s == 0 && one->expires_s > now_s && invitation_is_for_ca(one, stores->ca);
 
-        if (is_open && certs_name_same(one->cluster, params->cluster) &&
-            strcmp(one->cluster, params->cluster) != 0)
+        if (is_open && strcmp(one->cluster, params->cluster) != 0)
             err =
                 q_fail(why, Q_ERR_INVALID,
                        "There are codes for the cluster \"%s\", whose name differs from \"%s\" only in case. "
                        "Use that spelling, or withdraw them first: quorate revoke %s",
                        one->cluster, params->cluster, shell_operand(one->cluster).text);
     }
-    invitations_free(all);
     return err;
 }
 
@@ -212,7 +219,7 @@ static enum q_err choose_identity(struct arbiter_stores *stores, const struct in
     struct name_use use = {0};
     STACK_OF(X509) * issued;
     bool known = false;
-    enum q_err err = certs_ca_issued(stores->ca, &issued, NULL, why);
+    enum q_err err = certs_ca_issued_to(stores->ca, params->cluster, params->identity, &issued, why);
 
     if (err == Q_OK)
         err = identities_read(&stores->invitations, issued, &identities, why);
@@ -264,7 +271,7 @@ enum q_err invite_nodes(const struct invite_params *params, struct q_failure *wh
     struct invitation one = {.expires_s = time(NULL) + params->valid_s,
                              .is_vouched = params->identity != NULL};
     struct arbiter_stores stores;
-    enum q_err err = arbiter_stores_open(params->place, &stores, why);
+    enum q_err err = arbiter_stores_open(params->place, params->cluster, &stores, why);
 
     assert(params->valid_s >= 1 && params->valid_s <= INVITE_VALID_MAX_S);
     snprintf(one.cluster, sizeof(one.cluster), "%s", params->cluster);

@@ -43,22 +43,24 @@ enum q_err invite_parse_time(const char *text, int64_t *seconds);
 struct arbiter_stores {
     struct certs_ca *ca;
     struct certs_directory invitations;
+    struct invitation *of_cluster; /* the invitations for the cluster's name, in any case */
 };
 
 /*
  * Opens and locks both stores, so that no node gets a certificate meanwhile. Also copies the certificates
- * from recent enrolments into the CA's record, and deletes unused invitations that expired long ago. Call
- * arbiter_stores_close() even after a failure.
+ * from recent enrolments into the CA's record, and deletes unused invitations that expired long ago.
+ * `cluster` selects the invitations for of_cluster, and may be NULL. Call arbiter_stores_close() even after a
+ * failure.
  */
-enum q_err arbiter_stores_open(const struct certs_place *place, struct arbiter_stores *stores,
-                               struct q_failure *why);
+enum q_err arbiter_stores_open(const struct certs_place *place, const char *cluster,
+                               struct arbiter_stores *stores, struct q_failure *why);
 void arbiter_stores_close(struct arbiter_stores *stores);
 
 /*
  * Withdraws every unused invitation that the revocation covers. Revoking one node also withdraws the
  * cluster's codes that name no node, and says so on standard error.
  */
-enum q_err invite_withdraw(struct certs_directory *directory, const struct revocation *revocation,
+enum q_err invite_withdraw(struct arbiter_stores *stores, const struct revocation *revocation,
                            struct q_failure *why);
 
 #endif

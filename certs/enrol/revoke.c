@@ -111,7 +111,7 @@ static enum q_err add_revocation(const struct revoke_params *params, struct arbi
     if (err != Q_OK)
         return err;
     *count = count_covered(&revocation, issued, &until_ms);
-    err = invite_withdraw(&stores->invitations, &revocation, why);
+    err = invite_withdraw(stores, &revocation, why);
     revocation.until_ms = until_ms;
     return err == Q_OK ? add_entry(params, &revocation, stores->ca, why) : err;
 }
@@ -120,7 +120,7 @@ enum q_err revoke_certificates(const struct revoke_params *params, size_t *count
 {
     STACK_OF(X509) *issued = NULL;
     struct arbiter_stores stores;
-    enum q_err err = arbiter_stores_open(params->place, &stores, why);
+    enum q_err err = arbiter_stores_open(params->place, params->cluster, &stores, why);
 
     if (err == Q_OK && !certs_ca_can_sign(stores.ca))
         err = q_fail(
@@ -128,7 +128,7 @@ enum q_err revoke_certificates(const struct revoke_params *params, size_t *count
             "The certificates of this arbiter come from an external CA, so they cannot be revoked here. Give "
             "the remaining nodes certificates from a new issuing CA, and --import that CA.");
     if (err == Q_OK)
-        err = certs_ca_issued(stores.ca, &issued, NULL, why);
+        err = certs_ca_issued_to(stores.ca, params->cluster, params->identity, &issued, why);
     if (err == Q_OK)
         err = add_revocation(params, &stores, issued, count, why);
     sk_X509_pop_free(issued, X509_free);

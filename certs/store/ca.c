@@ -314,7 +314,12 @@ enum q_err certs_ca_record(struct certs_ca *a, X509 *cert, struct q_failure *why
 
 bool certs_ca_has_record(const struct certs_ca *a, const X509 *cert)
 {
-    return issued_has_number(&a->store.directory, cert);
+    return certs_ca_has_number(a, X509_get0_serialNumber(cert));
+}
+
+bool certs_ca_has_number(const struct certs_ca *a, const ASN1_INTEGER *serial)
+{
+    return issued_has_number(&a->store.directory, serial);
 }
 
 enum q_err certs_ca_write(struct certs_ca *a, const char *name, const void *bytes, size_t size,
@@ -362,4 +367,10 @@ enum q_err certs_ca_issued(const struct certs_ca *a, STACK_OF(X509) * *out, size
                            struct q_failure *why)
 {
     return issued_all(&a->store.directory, out, unreadable, why);
+}
+
+enum q_err certs_ca_issued_to(const struct certs_ca *a, const char *cluster_name, const char *identity,
+                              STACK_OF(X509) * *out, struct q_failure *why)
+{
+    return issued_to(&a->store.directory, cluster_name, identity, out, why);
 }

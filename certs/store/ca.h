@@ -113,6 +113,7 @@ enum q_err certs_ca_check_case(const struct certs_ca *ca, const char *cluster_na
 /* Copies an issued certificate to issued/SERIAL.crt (DER), unless it is there. Needs CERTS_CHANGE. */
 enum q_err certs_ca_record(struct certs_ca *ca, X509 *cert, struct q_failure *why);
 bool certs_ca_has_record(const struct certs_ca *ca, const X509 *cert);
+bool certs_ca_has_number(const struct certs_ca *ca, const ASN1_INTEGER *serial);
 
 /* Writes a file of that name into the store, readable for the daemon. Needs CERTS_CHANGE. */
 enum q_err certs_ca_write(struct certs_ca *ca, const char *name, const void *bytes, size_t size,
@@ -133,5 +134,13 @@ enum q_err certs_ca_export(struct certs_ca *ca, const char *cluster_name, X509 *
  */
 enum q_err certs_ca_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, size_t *unreadable,
                            struct q_failure *why);
+
+/*
+ * Lists like certs_ca_issued, but is fast because it decodes little more than the certificates for this name,
+ * in any case, and those whose identity begins with `identity`. That may be NULL. The list may have a few other
+ * certificates, so the caller still has to compare the names.
+ */
+enum q_err certs_ca_issued_to(const struct certs_ca *ca, const char *cluster_name, const char *identity,
+                              STACK_OF(X509) * *out, struct q_failure *why);
 
 #endif

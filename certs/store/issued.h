@@ -18,10 +18,10 @@
 enum q_err issued_add(struct certs_directory *directory, X509 *cert, struct q_failure *why);
 
 /*
- * Returns whether the certificate's serial number is on record. It also returns true for a number of more
+ * Returns whether a certificate's serial number is on record. It also returns true for a number of more
  * than 64 bits, which cannot be ours and needs no record.
  */
-bool issued_has_number(const struct certs_directory *directory, const X509 *cert);
+bool issued_has_number(const struct certs_directory *directory, const ASN1_INTEGER *number);
 
 /* Reads the first certificate in a file, for the caller to free. NULL if there is none, or on an error. */
 X509 *issued_read(const struct certs_directory *directory, const char *path);
@@ -33,5 +33,9 @@ enum q_err issued_check_case(const struct certs_directory *directory, const char
 /* Lists the issued certificates, as certs_ca_issued describes. */
 enum q_err issued_all(const struct certs_directory *directory, STACK_OF(X509) * *out, size_t *unreadable,
                       struct q_failure *why);
+
+/* Lists the certificates of one cluster, as certs_ca_issued_to describes. */
+enum q_err issued_to(const struct certs_directory *directory, const char *cluster_name, const char *identity,
+                     STACK_OF(X509) * *out, struct q_failure *why);
 
 #endif

@@ -152,7 +152,7 @@ static enum q_err note_other_key(const struct certs_ca *ca, const char *cluster,
     char name[CERTS_CLUSTER_NAME_LENGTH_MAX + 2];
     STACK_OF(X509) * issued;
     bool other = false; /* the cluster's newest shared certificate has a different key */
-    enum q_err err = certs_ca_issued(ca, &issued, NULL, why);
+    enum q_err err = certs_ca_issued_to(ca, cluster, NULL, &issued, why);
 
     for (int i = 0; i < sk_X509_num(issued); i++) {
         X509 *cert = sk_X509_value(issued, i);
@@ -259,7 +259,7 @@ static int convert(const struct qnetd_certutil *call)
 /* Lists the invitation codes, unless this user may not read them. Omits the unused codes of former CAs. */
 static void list_invitations(struct listing *listing, const struct certs_ca *ca)
 {
-    struct invitation *all = invitations_readable();
+    struct invitation *all = invitations_readable(NULL);
 
     for (const struct invitation *one = all; one != NULL; one = one->next) {
         if (one->code[0] != '\0' && (one->used_s != 0 || invitation_is_for_ca(one, ca)))

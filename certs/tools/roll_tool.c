@@ -134,7 +134,7 @@ int roll_run(const struct certs_place *place, const struct certs_ca_params *para
     if (step != NULL && !begins && strcmp(step, "finish") != 0)
         return tool_fail_text(TOOL_ARGUMENT,
                               "\"%s\" is not a step: use --roll-over begin or --roll-over finish.", step);
-    err = arbiter_stores_open(place, &stores, &why);
+    err = arbiter_stores_open(place, NULL, &stores, &why);
     if (err == Q_OK && step == NULL) {
         err = roll_over_renew(stores.ca, params, &why);
         done =

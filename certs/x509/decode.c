@@ -179,6 +179,27 @@ enum q_err certs_check_nothing_skipped(const char *name, const void *bytes, size
                   line, name);
 }
 
+#define PEM_LINE_LENGTH 64
+
+ASN1_INTEGER *certs_peek_serial(const char *base64)
+{
+    /* Two sequences begin, each with a length of two bytes. Then comes "version 3", and then the number. */
+    static const unsigned char version_3[] = {0xa0, 3, V_ASN1_INTEGER, 1, 2};
+    const size_t version_at = 8;
+    unsigned char der[PEM_LINE_LENGTH / 4 * 3];
+    const unsigned char *at = der + version_at + sizeof(version_3);
+    ASN1_INTEGER *serial;
+
+    if (strnlen(base64, PEM_LINE_LENGTH) < PEM_LINE_LENGTH ||
+        EVP_DecodeBlock(der, (const unsigned char *)base64, PEM_LINE_LENGTH) != (int)sizeof(der) ||
+        memcmp(der + version_at, version_3, sizeof(version_3)) != 0)
+        return NULL;
+    serial = d2i_ASN1_INTEGER(NULL, &at, der + sizeof(der) - at);
+    if (serial == NULL)
+        ERR_clear_error();
+    return serial;
+}
+
 /* --- Requests and keys ----------------------------------------------------------------------------- */
 
 enum q_err certs_decode_request(const char *name, const void *bytes, size_t size, X509_REQ **out,

@@ -25,6 +25,12 @@
 enum q_err certs_decode_certificates(const char *name, const void *bytes, size_t size, STACK_OF(X509) * *out,
                                      struct q_failure *why);
 
+/*
+ * Reads only the serial number of a certificate, from the start of its base64 text. That is much faster than
+ * decoding the certificate, and checks nothing. Returns NULL if the number is not in the first line.
+ */
+ASN1_INTEGER *certs_peek_serial(const char *base64);
+
 /* Fails if the file seems to hold a certificate that certs_decode_certificates() would pass over as text. */
 enum q_err certs_check_nothing_skipped(const char *name, const void *bytes, size_t size,
                                        struct q_failure *why);

@@ -48,13 +48,13 @@ static void note_name(struct plan *plan, const char *cluster, const char *node,
 static enum q_err read_names(struct plan *plan, struct q_failure *why)
 {
     STACK_OF(X509) *issued = NULL;
-    struct invitation *all = invitations_readable();
+    struct invitation *all = invitations_readable(plan->cluster);
     struct tls_peer_names *names;
     struct certs_ca *ca;
     enum q_err err = certs_ca_open(plan->params.place, CERTS_READ, &ca, why);
 
     if (err == Q_OK)
-        err = certs_ca_issued(ca, &issued, NULL, why);
+        err = certs_ca_issued_to(ca, plan->cluster, NULL, &issued, why);
     for (const struct invitation *one = all; one != NULL; one = one->next)
         note_name(plan, one->cluster, one->node, &one->identity);
     for (int i = 0; i < sk_X509_num(issued); i++) {
