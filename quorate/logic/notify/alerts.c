@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "common/base/array.h"
+#include "common/base/hash.h"
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/words/events.h"
 
@@ -303,8 +304,10 @@ static void observe(struct alerts *alerts, const struct facts *facts, const stru
         if (seen != alert->seen || (holds_good_news && seen < alert->told))
             alert->changed_ms = now_ms;
         alert->seen = seen;
-        if (now_ms - alert->changed_ms >= FORGET_MS)
+        if (now_ms - alert->changed_ms >= FORGET_MS) {
             alert->penalty = 0;
+            memset(alert->past_titles, 0, sizeof(alert->past_titles));
+        }
         if (alert->finding != NULL || alert->told != PRIORITY_NONE || now_ms - alert->changed_ms < FORGET_MS)
             alerts->list[kept++] = *alert;
     }
@@ -476,6 +479,24 @@ static void set_title(struct alert *alert)
 }
 
 /*
+ * Notes whether the failure in the new title has been told before. The penalty cannot say that, because
+ * different failures share an alert: a cluster's first split may follow two crashes.
+ */
+static void note_title(struct alert *alert)
+{
+    uint32_t hash = hash_bytes_32(alert->title, strlen(alert->title));
+    uint32_t *past = alert->past_titles, *latest = &past[ALERTS_PAST_TITLES - 1];
+
+    if (alert->told != PRIORITY_NONE && hash == *latest)
+        return; /* only the priority has changed */
+    alert->has_come_back = false;
+    for (size_t i = 0; i < ALERTS_PAST_TITLES; i++)
+        alert->has_come_back |= past[i] == hash;
+    memmove(past, past + 1, (ALERTS_PAST_TITLES - 1) * sizeof(*past));
+    *latest = hash;
+}
+
+/*
  * Marks the due changes as reported. Changes of the same kind as `leader` are included slightly before they
  * are due. When one failure cuts off several clusters, they time out one by one, but should share a message.
  */
@@ -491,8 +512,10 @@ static void tell(struct alerts *alerts, struct alert leader, const struct facts 
 
         if (left_ms(alert, now_ms) > early_ms)
             continue;
-        if (alert->finding != NULL)
+        if (alert->finding != NULL) {
             set_title(alert);
+            note_title(alert);
+        }
         follow_outage(alert, facts);
         alert->news = priority_of_change(alert);
         if (alert->seen < alert->told && !alert->is_recovering)

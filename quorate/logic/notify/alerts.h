@@ -21,6 +21,7 @@
 
 /* The number of event kinds that are reported after the fact: a loss of quorum, and a reset. */
 #define ALERTS_EVENTS 2
+#define ALERTS_PAST_TITLES 4
 
 enum priority {
     PRIORITY_NONE,
@@ -46,6 +47,10 @@ struct alert {
     uint64_t pending_ms; /* for how long `seen` has been above `told`, in total */
     /* Grows whenever the alert improves or ends, to detect flapping. */
     unsigned penalty;
+    /* Hashes of the latest titles that were told, oldest first. They are forgotten with the penalty. */
+    uint32_t past_titles[ALERTS_PAST_TITLES];
+    /* The failure that `title` names was told before, and had ended or given way to another since. */
+    bool has_come_back;
     /* The latest message reported an improvement, so further improvements add no penalty. */
     bool is_recovering;
     bool is_crash; /* treat it as a crash, although the finding says "planned" */

@@ -392,7 +392,10 @@ static void write_body(const struct alerts *alerts, const struct alert *leader, 
     fit_others(&draft, alerts, leader, true);
     fit_sentences(&draft, &draft.cause, rest_of_cause);
     if (leader->finding != NULL && alert_is_flapping(leader))
-        (void)fit(&draft, &draft.cause, "This keeps happening, so more news waits until it has calmed down.");
+        (void)fit(&draft, &draft.cause,
+                  leader->has_come_back
+                      ? "This keeps happening, so more news waits until it has calmed down."
+                      : "Other failures came before, so more news waits until it has calmed down.");
     fit_others(&draft, alerts, leader, false);
     if (!is_arbiter && leader->finding == NULL && notice->worst == PRIORITY_NONE)
         (void)fit(&draft, &draft.cause, "No problems remain.");

@@ -209,7 +209,7 @@ def false_last_words(record, evening):
         sent = [one for one in record.messages if one.host == host and one.time <= evening]
         if not sent or (sent[-1].state != "down" and not _says_bad_news(sent[-1])):
             continue
-        if any("This keeps happening" in one.body for one in sent):
+        if any("more news waits" in one.body for one in sent):
             record.excuses["the end of a flapping alert is still held back"] += 1
         else:
             yield f'the last word of {host} is "{sent[-1].title}: {sent[-1].body}", although all services work'
