@@ -51,11 +51,7 @@ const char *certs_node_name_problem(const char *name)
 
 bool certs_names_one_node(const char *name)
 {
-    for (const char *at = name; *at != '\0'; at++) {
-        if (one_line_odd_blank(at, strlen(at)) != NULL)
-            return false;
-    }
-    return strpbrk(name, ",; |+&=@?[]{}()<>'\"") == NULL;
+    return one_line_find_odd_blank(name) == NULL && strpbrk(name, ",; |+&=@?[]{}()<>'\"") == NULL;
 }
 
 bool certs_name_same(const char *a, const char *b)

@@ -2,7 +2,10 @@
 #include "common/base/conf_reader.h"
 
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
+
+#include "common/base/one_line.h"
 
 #define NOTHING CONF_EVENT_ERROR
 #define UNCLOSED "the file ends inside a section"
@@ -103,7 +106,8 @@ static bool read_line(struct conf_reader *reader, char line[CONF_LINE_MAX + 1])
         return false;
     }
     if (memchr(start, '\0', size) != NULL) {
-        fail(reader, NOTHING, "this line contains a NUL byte", "the file must be plain text");
+        fail(reader, NOTHING, "this line contains a NUL byte",
+             "the file must be plain text, in UTF-8 and not UTF-16");
         return false;
     }
     while (size > 0 && (is_blank(start[size - 1]) || start[size - 1] == '\r'))
@@ -121,6 +125,82 @@ static enum conf_event read_end_of_text(struct conf_reader *reader)
     return enter(reader, CONF_EVENT_END);
 }
 
+/*
+ * Turns the odd blanks in a line into spaces, except in a value or a comment, and trims the line. Returns the
+ * first of them, or NULL.
+ */
+static const struct odd_blank *replace_odd_blanks(char line[CONF_LINE_MAX + 1])
+{
+    size_t size = strlen(line), end = strchr(line, '{') != NULL ? size : strcspn(line, ":");
+    const struct odd_blank *first = NULL;
+    char copy[CONF_LINE_MAX + 1];
+
+    memcpy(copy, line, size + 1);
+    for (size_t i = 0; i < end && line[0] != '#'; i++) {
+        const struct odd_blank *odd = one_line_odd_blank(copy + i, end - i);
+
+        if (odd != NULL)
+            memset(copy + i, ' ', strlen(odd->bytes));
+        if (first == NULL)
+            first = odd;
+    }
+    copy_trimmed(line, copy, size, '\0');
+    return first;
+}
+
+/* Returns whether the line begins a section without keys. Upstream allows any name there. */
+static bool begins_empty_section(const struct conf_reader *reader, const char *line)
+{
+    struct conf_reader ahead;
+    const char *bracket = strchr(line, '{');
+    char next[CONF_LINE_MAX + 1] = "";
+
+    if (bracket == NULL || bracket[1] != '\0')
+        return false;
+    ahead = *reader;
+    while (next[0] == '\0' || next[0] == '#') {
+        if (ahead.next == ahead.end || !read_line(&ahead, next))
+            return false;
+    }
+    return strcmp(next, "}") == 0;
+}
+
+/*
+ * Reads the next line that is neither empty nor a comment, or leaves `line` empty at the end of the text. If the
+ * line is unusable, sets the error and returns false.
+ *
+ * Upstream refuses a character that only looks like a blank, such as the byte order mark of some editors. So
+ * that is an error here too. The next call reads the same line again, as if it had a space there.
+ */
+static bool read_statement(struct conf_reader *reader, char line[CONF_LINE_MAX + 1])
+{
+    for (line[0] = '\0'; reader->next != reader->end; line[0] = '\0') {
+        const char *start = reader->next;
+        bool is_again = reader->reads_again;
+        const struct odd_blank *odd;
+
+        reader->line -= is_again;
+        reader->reads_again = false;
+        if (!read_line(reader, line))
+            return false;
+        if (line[0] != '#' && begins_empty_section(reader, line))
+            return true;
+        odd = replace_odd_blanks(line);
+        if (odd != NULL && !is_again) {
+            reader->next = start;
+            reader->reads_again = true;
+            snprintf(reader->error_text, sizeof(reader->error_text), "this line contains %s", odd->name);
+            fail(reader, NOTHING, reader->error_text,
+                 strcmp(odd->bytes, ONE_LINE_BOM) == 0 ? "save the file as UTF-8 without a BOM"
+                                                       : "remove it, or replace it with an ordinary space");
+            return false;
+        }
+        if (line[0] != '\0' && line[0] != '#')
+            return true;
+    }
+    return true;
+}
+
 enum conf_event conf_reader_next(struct conf_reader *reader)
 {
     char line[CONF_LINE_MAX + 1];
@@ -131,12 +211,10 @@ enum conf_event conf_reader_next(struct conf_reader *reader)
         reader->pending = NOTHING;
         return enter(reader, event);
     }
-    do {
-        if (reader->next == reader->end)
-            return read_end_of_text(reader);
-        if (!read_line(reader, line))
-            return CONF_EVENT_ERROR;
-    } while (line[0] == '\0' || line[0] == '#');
+    if (!read_statement(reader, line))
+        return CONF_EVENT_ERROR;
+    if (line[0] == '\0')
+        return read_end_of_text(reader);
     found = strchr(line, '{');
     if (found != NULL)
         return read_section(reader, line, found);

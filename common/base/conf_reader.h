@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Parses the text of corosync.conf into sections and keys, one line at a time (docs/spec/corosync-conf.md
- * section 2). Pure. The caller owns the text; a name or value is valid until the next call. After a syntax
+ * section 2). Pure. The caller owns the text; a name, value or error is valid until the next call. After a syntax
  * error, the parser continues with what was most likely meant, so that one typo gives one error.
  */
 #ifndef QUORATE_COMMON_BASE_CONF_READER_H
 #define QUORATE_COMMON_BASE_CONF_READER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -27,9 +28,12 @@ struct conf_reader {
     uint32_t depth;
     /* After an error, the event that the bad line was probably meant to be; CONF_EVENT_ERROR if none. */
     enum conf_event pending;
+    /* `next` is the line of the latest error, which is to be read a second time. */
+    bool reads_again;
     char name[CONF_LINE_MAX + 1];
     char value[CONF_LINE_MAX + 1];
     const char *error, *advice;
+    char error_text[64]; /* `error` may point here */
 };
 
 void conf_reader_init(struct conf_reader *reader, const void *text, size_t size);

@@ -7,16 +7,11 @@
 #include "common/base/text.h"
 
 static const struct odd_blank odd_blanks[] = {
-    {ONE_LINE_BOM, "a byte order mark (BOM, U+FEFF)"},
-    {"\xc2\xa0", "a non-breaking space (U+00A0)"},
-    {"\xe2\x80\x82", "an en space (U+2002)"},
-    {"\xe2\x80\x83", "an em space (U+2003)"},
-    {"\xe2\x80\x87", "a non-breaking space (U+2007)"},
-    {"\xe2\x80\x89", "a thin space (U+2009)"},
-    {"\xe2\x80\x8b", "a zero-width space (U+200B)"},
-    {"\xe2\x80\x8e", "a left-to-right mark (U+200E)"},
-    {"\xe2\x80\xaf", "a non-breaking space (U+202F)"},
-    {"\xe2\x81\xa0", "a word joiner (U+2060)"},
+    {ONE_LINE_BOM, "a byte order mark (BOM, U+FEFF)"}, {"\xc2\xa0", "a non-breaking space (U+00A0)"},
+    {"\xe2\x80\x82", "an en space (U+2002)"},          {"\xe2\x80\x83", "an em space (U+2003)"},
+    {"\xe2\x80\x87", "a non-breaking space (U+2007)"}, {"\xe2\x80\x89", "a thin space (U+2009)"},
+    {"\xe2\x80\x8b", "a zero-width space (U+200B)"},   {"\xe2\x80\x8e", "a left-to-right mark (U+200E)"},
+    {"\xe2\x80\xaf", "a non-breaking space (U+202F)"}, {"\xe2\x81\xa0", "a word joiner (U+2060)"},
     {"\xe3\x80\x80", "an ideographic space (U+3000)"},
 };
 
@@ -31,6 +26,15 @@ const struct odd_blank *one_line_odd_blank(const char *text, size_t size)
             return &odd_blanks[i];
     }
     return NULL;
+}
+
+const struct odd_blank *one_line_find_odd_blank(const char *text)
+{
+    const struct odd_blank *found = NULL;
+
+    for (size_t size = strlen(text); size > 0 && found == NULL; size--)
+        found = one_line_odd_blank(text++, size);
+    return found;
 }
 
 size_t one_line_blank_size(const char *text, size_t size)

@@ -19,6 +19,9 @@ struct odd_blank {
 /* Returns the odd blank at the start of `size` bytes of text, or NULL. */
 const struct odd_blank *one_line_odd_blank(const char *text, size_t size);
 
+/* Returns the first odd blank anywhere in the text, or NULL. */
+const struct odd_blank *one_line_find_odd_blank(const char *text);
+
 /* Returns the size of the ASCII white space or odd blank at the start of `size` bytes of text, or 0. */
 size_t one_line_blank_size(const char *text, size_t size);
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/conf_reader.h"
+#include "common/base/one_line.h"
 #include "core/config/conf_values.h"
 
 #define DEPTH_MAX (CONF_PATH_MAX / 2 + 2)
@@ -327,6 +328,17 @@ static bool name_key(struct map_reading *r, enum conf_section section, const cha
     return false;
 }
 
+/* Such a value is often accepted, but means something else: "secauth: on" with one is not "on". */
+static void warn_of_odd_blank(struct map_reading *r, const char *name, const char *value)
+{
+    const struct odd_blank *odd = one_line_find_odd_blank(value);
+
+    if (odd != NULL)
+        conf_report_add(r->report, LOG_WARNING, CONF_STAGE_READ, (struct conf_place){r->file, r->reader.line},
+                        "remove it, unless it is meant", "%s contains %s, which counts as part of the value",
+                        name, odd->name);
+}
+
 static void read_key(struct map_reading *r)
 {
     enum conf_section section = r->frames[r->depth].section;
@@ -340,6 +352,7 @@ static void read_key(struct map_reading *r)
     }
     if (!name_key(r, section, key, name) || !check_value(r, section, key, value, name))
         return;
+    warn_of_odd_blank(r, name, value);
     switch (section) {
     case CONF_INTERFACE:
         read_interface_key(r, key, value, name);

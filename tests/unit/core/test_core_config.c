@@ -70,6 +70,28 @@ static void expect_number(const char *key, enum cmap_type type, uint64_t expecte
 
 /* ---- grammar ---- */
 
+#define BOM "\357\273\277"
+#define NBSP "\302\240"
+
+TEST(invisible_character_is_named_once_with_its_line)
+{
+    static const char *const cases[][2] = {
+        {BOM "totem {\nversion: 2\ncluster_name: a\n}\n", ":1: this line contains a byte order mark"},
+        {BOM "# see: the manual\n", ":1: this line contains a byte order mark"},
+        {"totem {\n" NBSP NBSP "version: 2\n}\n", ":2: this line contains a non-breaking space"},
+        {"totem" NBSP "{\nversion: 2\n}\n", ":1: this line contains a non-breaking space"},
+        {"totem {\nversion: 2\n}" NBSP, ":3: this line contains a non-breaking space"},
+        {"\n" NBSP "\n", ":2: this line contains a non-breaking space"},
+        {"totem {\ntoken:" NBSP "3000\n}\n", "(the value contains a non-breaking space"},
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        load_bad(cases[i][0], cases[i][1]);
+        assert_int_equal(loaded.report.error_count, 1);
+    }
+    load_bad("totem {\nsecauth:" NBSP "on\n}\n", ":2: totem.secauth contains a non-breaking space");
+}
+
 TEST(parser_emits_balanced_sections_even_for_malformed_input)
 {
     static const char *const texts[] = {"a {\n",
@@ -82,6 +104,7 @@ TEST(parser_emits_balanced_sections_even_for_malformed_input)
                                         "a {\n{\n}\n}\n",
                                         "x\ny\n",
                                         "a {\nb }\n",
+                                        "\302\240a {\nb: c\n\302\240}",
                                         ""};
 
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
