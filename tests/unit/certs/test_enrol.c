@@ -236,6 +236,84 @@ TEST(invitation_code_yields_only_one_certificate)
 }
 
 /* Escapes are dangerous because the arbiter's user writes invitations, and root shows them on a terminal. */
+static unsigned count_invitations(const struct world *w, const char *cluster, const struct certs_ca *ca)
+{
+    struct certs_directory directory;
+    struct invitation *list;
+    unsigned count = 0;
+
+    good(certs_directory_open(&directory, w->invitations, CERTS_READ, NULL, &why));
+    good(invitations_read_of(&directory, cluster, ca, &list, &why));
+    for (const struct invitation *one = list; one != NULL; one = one->next)
+        count++;
+    invitations_free(list);
+    certs_directory_close(&directory);
+    return count;
+}
+
+TEST(invitation_of_another_cluster_is_decoded_only_until_its_certificate_is_recorded)
+{
+    const struct world *w = *state;
+    struct ask_answer answer;
+    char code[CODE_SIZE];
+
+    invite(w, NOW + 600, code);
+    assert_int_equal(count_invitations(w, "beta", w->ca), 1);
+    good(join(w, code, w->key, "", &answer));
+    assert_int_equal(count_invitations(w, "beta", w->ca), 1);
+    good(certs_ca_record(w->ca, sk_X509_value(answer.certificates, 0), &why));
+    assert_int_equal(count_invitations(w, "beta", w->ca), 0);
+    assert_int_equal(count_invitations(w, "alph", NULL), 0);
+    assert_int_equal(count_invitations(w, "ALPHA", w->ca), 1);
+    ask_answer_fini(&answer);
+}
+
+static int count_issued(const struct world *w, const char *cluster, const char *identity)
+{
+    STACK_OF(X509) * issued;
+    int count;
+
+    good(certs_ca_issued_to(w->ca, cluster, identity, &issued, &why));
+    count = sk_X509_num(issued);
+    sk_X509_pop_free(issued, X509_free);
+    return count;
+}
+
+TEST(search_decodes_the_certificates_of_one_cluster_in_any_encoding)
+{
+    static const int types[] = {V_ASN1_UTF8STRING, V_ASN1_T61STRING, V_ASN1_BMPSTRING};
+    static const char *const names[] = {"B\303\274ro", "B\374ro", "\0B\0\374\0r\0o"};
+    static const int sizes[] = {5, 4, 8};
+    const struct world *w = *state;
+    char long_name[CERTS_CLUSTER_NAME_LENGTH_MAX + 1] = "", file[32];
+    struct certs_order order = {.common_name = long_name, .cluster = {{1, 2, 3, 4}}, .public_key = w->key};
+    X509 *cert;
+
+    memset(long_name, 'x', CERTS_CLUSTER_NAME_LENGTH_MAX);
+    good(certs_ca_issue(w->ca, &order, &cert, &why));
+    /* Upstream's script takes the subject from the request, and people may save its result as PEM. */
+    for (size_t i = 0; i < 4; i++) {
+        X509_NAME *subject = X509_NAME_new();
+        struct q_buf bytes = {0};
+
+        X509_NAME_add_entry_by_NID(subject, NID_commonName, types[i % 3], (const unsigned char *)names[i % 3],
+                                   sizes[i % 3], -1, 0);
+        X509_set_subject_name(cert, subject);
+        ASN1_INTEGER_set(X509_get_serialNumber(cert), (long)i + 1);
+        assert_true(X509_sign(cert, w->key, EVP_sha256()) > 0);
+        good(i < 3 ? certs_encode_der(cert, &bytes, &why) : certs_encode_pem(cert, &bytes, &why));
+        snprintf(file, sizeof(file), "cluster-%zu.crt", i);
+        good(certs_ca_write(w->ca, file, q_buf_bytes(&bytes), bytes.size, &why));
+        q_buf_fini(&bytes);
+        X509_NAME_free(subject);
+    }
+    X509_free(cert);
+    assert_int_equal(count_issued(w, "b\303\274RO", NULL), 4);
+    assert_int_equal(count_issued(w, "another", NULL), 1); /* PEM is always decoded */
+    assert_int_equal(count_issued(w, long_name, NULL), 2);
+    assert_int_equal(count_issued(w, "another", "01020304"), 5);
+}
+
 TEST(invitation_with_terminal_escapes_is_rejected_as_damaged)
 {
     const struct world *w = *state;
