@@ -101,6 +101,11 @@ static bool read_line(struct conf_reader *reader, char line[CONF_LINE_MAX + 1])
 
     reader->next = newline == NULL ? reader->end : newline + 1;
     reader->line++;
+    if (reader->line == 1 && newline == NULL && size > 1 && memchr(start, '\r', size - 1) != NULL) {
+        fail(reader, NOTHING, "the lines end with a carriage return alone",
+             "save the file with Unix line endings");
+        return false;
+    }
     if (size > CONF_LINE_MAX) {
         fail(reader, NOTHING, "this line exceeds 510 characters", "shorten it, even if it is a comment");
         return false;
@@ -166,8 +171,8 @@ static bool begins_empty_section(const struct conf_reader *reader, const char *l
 }
 
 /*
- * Reads the next line that is neither empty nor a comment, or leaves `line` empty at the end of the text. If the
- * line is unusable, sets the error and returns false.
+ * Reads the next line that is neither empty nor a comment, or leaves `line` empty at the end of the text. If
+ * the line is unusable, sets the error and returns false.
  *
  * Upstream refuses a character that only looks like a blank, such as the byte order mark of some editors. So
  * that is an error here too. The next call reads the same line again, as if it had a space there.

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Parses the text of corosync.conf into sections and keys, one line at a time (docs/spec/corosync-conf.md
- * section 2). Pure. The caller owns the text; a name, value or error is valid until the next call. After a syntax
- * error, the parser continues with what was most likely meant, so that one typo gives one error.
+ * section 2). Pure. The caller owns the text; a name, value or error is valid until the next call. After a
+ * syntax error, the parser continues with what was most likely meant, so that one typo gives one error.
  */
 #ifndef QUORATE_COMMON_BASE_CONF_READER_H
 #define QUORATE_COMMON_BASE_CONF_READER_H

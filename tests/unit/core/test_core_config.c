@@ -82,6 +82,7 @@ TEST(invisible_character_is_named_once_with_its_line)
         {"totem" NBSP "{\nversion: 2\n}\n", ":1: this line contains a non-breaking space"},
         {"totem {\nversion: 2\n}" NBSP, ":3: this line contains a non-breaking space"},
         {"\n" NBSP "\n", ":2: this line contains a non-breaking space"},
+        {"# ours\rtotem {\rversion: 2\r}\r", ":1: the lines end with a carriage return alone"},
         {"totem {\ntoken:" NBSP "3000\n}\n", "(the value contains a non-breaking space"},
     };
 
