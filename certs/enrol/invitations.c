@@ -191,8 +191,9 @@ enum q_err invitation_remove(struct certs_directory *directory, const struct inv
 /* ---- sifting ---- */
 
 /*
- * Used invitations are kept for good, so there may be thousands, and decoding one takes far longer than reading
- * it. These functions tell from a file's text that it is of no interest. If in doubt, they let it be decoded.
+ * Used invitations are kept for good, so there may be thousands, and decoding one takes far longer than
+ * reading it. These functions tell from a file's text that it is of no interest. If in doubt, they let it be
+ * decoded.
  */
 
 /* Returns whether the name may be one of the strings in a JSON text. */

@@ -102,8 +102,8 @@ enum q_err invitations_read(const struct certs_directory *directory, struct invi
  * Reads like invitations_read, but is fast because it decodes little more than the invitations for this name,
  * in any case. The list may have a few others, so the caller still has to compare the names.
  *
- * Unless `ca` is NULL, the list also has all invitations that may need tidying: unused ones, renewals, and those
- * whose certificate `ca` has not recorded.
+ * Unless `ca` is NULL, the list also has all invitations that may need tidying: unused ones, renewals, and
+ * those whose certificate `ca` has not recorded.
  */
 enum q_err invitations_read_of(const struct certs_directory *directory, const char *cluster,
                                const struct certs_ca *ca, struct invitation **list, struct q_failure *why);

@@ -137,8 +137,8 @@ enum q_err certs_ca_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, siz
 
 /*
  * Lists like certs_ca_issued, but is fast because it decodes little more than the certificates for this name,
- * in any case, and those whose identity begins with `identity`. That may be NULL. The list may have a few other
- * certificates, so the caller still has to compare the names.
+ * in any case, and those whose identity begins with `identity`. That may be NULL. The list may have a few
+ * other certificates, so the caller still has to compare the names.
  */
 enum q_err certs_ca_issued_to(const struct certs_ca *ca, const char *cluster_name, const char *identity,
                               STACK_OF(X509) * *out, struct q_failure *why);

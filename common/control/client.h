@@ -40,8 +40,8 @@ struct control_answer {
  * Sends the request (with its final newline) to the socket at `path`. Always call control_answer_fini
  * afterwards.
  *
- * A daemon with too many clients hangs up without reading the request, which is therefore safe to repeat. That
- * is tried for half of the timeout, so that a caller with the same timeout still learns that it is busy.
+ * A daemon with too many clients hangs up without reading the request, which is therefore safe to repeat.
+ * That is tried for half of the timeout, so that a caller with the same timeout still learns that it is busy.
  */
 void control_ask(const char *path, const char *request, size_t size, uint64_t timeout_ms,
                  struct control_answer *answer);

@@ -26,8 +26,8 @@
 #define CONTROL_JSON_BUDGET ((size_t)512 << 20)
 
 /*
- * Estimates the memory needed to parse a JSON text, or a piece of one. Three bytes of text can become hundreds
- * in memory.
+ * Estimates the memory needed to parse a JSON text, or a piece of one. Three bytes of text can become
+ * hundreds in memory.
  */
 uint64_t q_json_cost(const char *text, size_t size);
 

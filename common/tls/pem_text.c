@@ -35,7 +35,9 @@ static bool contains(const struct lines *lines, const char *part)
     return memmem(lines->text, lines->size, part, strlen(part)) != NULL;
 }
 
-/* Returns whether the line is a whole END line. In a file without a last newline, the next file follows that. */
+/*
+ * Returns whether the line is a whole END line. In a file without a last newline, the next file follows that.
+ */
 static bool is_end(const struct lines *lines)
 {
     return starts_with(lines, END) && ends_with(lines, DASHES);

@@ -111,7 +111,9 @@ static enum q_err explain_refusal(const struct target *target, long status, curl
                       : "");
 }
 
-/* Returns the URL to post to. Without wait=true, Discord reports success even if it then drops the message. */
+/*
+ * Returns the URL to post to. Without wait=true, Discord reports success even if it then drops the message.
+ */
 static const char *url_of(const struct target *target, char *url, size_t size)
 {
     words_add(url, size, "%.*s", (int)strcspn(target->address, "#"), target->address);

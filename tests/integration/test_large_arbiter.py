@@ -20,7 +20,11 @@ def connect(clusters, nodes):
     lists = qnet.lists(ids)
     for number in range(clusters):
         for node_id in ids:
-            devices.append(qnet.Probe("127.0.0.1", source=f"127.0.0.{1 + number % 200}").join(f"c{number}", node_id, heartbeat_ms=120000))
+            devices.append(
+                qnet.Probe("127.0.0.1", source=f"127.0.0.{1 + number % 200}").join(
+                    f"c{number}", node_id, heartbeat_ms=120000
+                )
+            )
             devices[-1].send(lists)
     return devices
 
