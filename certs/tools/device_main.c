@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "certs/enrol/join.h"
+#include "certs/enrol/reach.h"
 #include "certs/logic/conf_value.h"
 #include "certs/logic/name.h"
 #include "certs/store/directory.h"
@@ -257,6 +258,8 @@ static int renew(const struct node_certutil *call)
 
     if (problem != NULL)
         return tool_fail_text(TOOL_ARGUMENT, "%s", problem);
+    if (call->host != NULL && certs_check_host(call->host, &why) != Q_OK)
+        return tool_fail(&why, TOOL_ARGUMENT);
     err = join_cluster(&params, cluster, &why);
     if (err != Q_OK)
         return tool_fail(&why, err == Q_ERR_ACCESS ? TOOL_CONTENT : TOOL_FAILED);

@@ -89,3 +89,13 @@ def test_invite_prints_only_commands_that_can_work():
     for host in ("fd00::5", "fe80::5%eth0", "nas"):
         assert f"join {host} code" in invite_really(f"--host=\u00a0{host} ", "alpha")
     assert "one node" in invite_really("--host=nas", "alpha", "n1\u00a0n2", status=3)
+
+
+@pytest.mark.ci
+@sandboxed
+def test_node_is_told_to_give_a_port_with_its_option():
+    certutil = BIN / "corosync-qdevice-net-certutil"
+    run(BIN / "corosync-qnetd-certutil", "-i", "--pem")
+    run(certutil, "-i", "--pem", "-c", "/etc/corosync/qnetd/pem/ca.pem")
+    assert "--port" in run(BIN / "quorate/quorate", "enrol", "127.0.0.1:5403", status=3)
+    assert "--port" in run(certutil, "--renew", "--host=127.0.0.1:5403", status=2)
