@@ -10,6 +10,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "certs/enrol/reach.h"
+#include "common/base/one_line.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/os/terminal.h"
@@ -225,7 +227,7 @@ static enum q_err read_setting(const struct core_facts *core, const char *key, c
 enum q_err run_join(struct call *call, struct q_failure *why)
 {
     const struct setup_options *options = &call->setup;
-    const char *host = call->words[1];
+    char host[FACTS_TEXT_SIZE];
     struct conf_request request = {.action = CONF_JOIN,
                                    .stale_node = options->stale_node,
                                    .host = host,
@@ -235,6 +237,9 @@ enum q_err run_join(struct call *call, struct q_failure *why)
     struct facts *facts;
     char value[FACTS_TEXT_SIZE];
 
+    snprintf(host, sizeof(host), "%s", call->words[1]);
+    if (certs_check_host(one_line_trim(host), why) != Q_OK)
+        return Q_ERR_INVALID;
     if (!conf_edit_is_host(host))
         return q_fail(why, Q_ERR_INVALID, "The arbiter must be given as a host name or an IP address.");
     facts = check_node_and_services(options, why);

@@ -97,5 +97,6 @@ def test_node_is_told_to_give_a_port_with_its_option():
     certutil = BIN / "corosync-qdevice-net-certutil"
     run(BIN / "corosync-qnetd-certutil", "-i", "--pem")
     run(certutil, "-i", "--pem", "-c", "/etc/corosync/qnetd/pem/ca.pem")
-    assert "--port" in run(BIN / "quorate/quorate", "enrol", "127.0.0.1:5403", status=3)
+    for command in ("enrol", "join"):
+        assert "--port" in run(BIN / "quorate/quorate", command, "127.0.0.1:5403", status=3)
     assert "--port" in run(certutil, "--renew", "--host=127.0.0.1:5403", status=2)
