@@ -55,7 +55,6 @@ def check_settings(path):
         wanted |= {
             "KillMode=process",
             "OOMPolicy=continue",  # the voter outlives the daemon (docs/design/safety.md)
-            "ProtectSystem=full",
         }
     if os.path.basename(path) == CORE:
         wanted |= {
@@ -65,6 +64,8 @@ def check_settings(path):
             "NoNewPrivileges=yes",
         }
     unwanted = set() if os.path.basename(path) in SANDBOXED else {"RestrictRealtime=yes"}
+    if os.path.basename(path) == DEVICE:  # a heuristic that fails only in a sandbox lets the wrong node win
+        unwanted |= {line for line in lines if line.startswith(("Protect", "Private", "Restrict", "ReadOnly"))}
     return ["%s is missing" % line for line in sorted(wanted - lines)] + [
         "%s must not be there" % line for line in sorted(unwanted & lines)
     ]
