@@ -66,6 +66,8 @@ def check_settings(path):
     unwanted = set() if os.path.basename(path) in SANDBOXED else {"RestrictRealtime=yes"}
     if os.path.basename(path) == DEVICE:  # a heuristic that fails only in a sandbox lets the wrong node win
         unwanted |= {line for line in lines if line.startswith(("Protect", "Private", "Restrict", "ReadOnly"))}
+    if os.path.basename(path).startswith("quorate"):  # these read the clock's state, and hooks may open devices
+        unwanted |= {line for line in lines if line.startswith(("ProtectClock", "DeviceAllow", "PrivateDevices"))}
     return ["%s is missing" % line for line in sorted(wanted - lines)] + [
         "%s must not be there" % line for line in sorted(unwanted & lines)
     ]
