@@ -7,7 +7,7 @@
 #include "certs/store/directory.h"
 #include "certs/store/place.h"
 
-enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why)
+enum q_err revoked_read_existing(const char *dir, struct revocations *out, struct q_failure *why)
 {
     struct certs_directory directory;
     char path[CERTS_PATH_SIZE];
@@ -22,11 +22,18 @@ enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failu
         err = revocations_decode(q_buf_bytes(&bytes), bytes.size, out);
         if (err != Q_OK)
             q_fail(why, err,
-                   "The list of revoked certificates, %s, cannot be read: %s. Restore it from a backup, or "
-                   "remove it: in that case, repeat every quorate revoke.",
+                   "The list of revoked certificates, %s, cannot be read: %s. Restore it from a backup. "
+                   "Without one, remove it, repeat every quorate revoke, and then restart the arbiter.",
                    certs_path(dir, CERTS_REVOKED, path), q_err_text(err));
     }
     q_buf_fini(&bytes);
+    return err;
+}
+
+enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why)
+{
+    enum q_err err = revoked_read_existing(dir, out, why);
+
     return err == Q_ERR_NOT_FOUND ? Q_OK : err;
 }
 

@@ -16,6 +16,9 @@
  */
 enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why);
 
+/* Reads the list like revoked_read(), but returns Q_ERR_NOT_FOUND if the file or its directory is missing. */
+enum q_err revoked_read_existing(const char *dir, struct revocations *out, struct q_failure *why);
+
 /* Returns whether the revocation covers the peer's certificate, under any of the certificate's names. */
 bool revoked_covers(const struct revocation *revocation, const struct tls_peer_names *peer);
 

@@ -18,8 +18,18 @@ static bool read_list(struct revocation_watch *watch)
     struct q_failure why;
     struct revocations fresh;
     char buffer[CERTS_PATH_SIZE];
+    const char *dir = identity_place(watch->settings, buffer).dir;
+    enum q_err err = revoked_read_existing(dir, &fresh, &why);
 
-    if (revoked_read(identity_place(watch->settings, buffer).dir, &fresh, &why) != Q_OK) {
+    if (err == Q_ERR_NOT_FOUND && watch->list.count > 0) {
+        condition_set(CONDITION_REVOCATIONS_UNREADABLE, LOG_ERR,
+                      "TLS: The list of revoked certificates, %s/" CERTS_REVOKED
+                      ", is missing. The previous list stays in force until there is a new one, or the "
+                      "arbiter restarts. Restore it from a backup, or repeat every quorate revoke",
+                      dir);
+        return false;
+    }
+    if (err != Q_OK && err != Q_ERR_NOT_FOUND) {
         if (watch->unknown)
             condition_set(CONDITION_REVOCATIONS_UNREADABLE, LOG_CRIT,
                           "TLS: %s Until then clients with certificates are refused", why.text);

@@ -3,8 +3,11 @@
  * The arbiter's copy of the list of revoked certificates (certs/store/revoked.h). The file is read at startup
  * and whenever it is replaced, so quorate revoke does not have to talk to the daemon.
  *
- * A missing file is an empty list. If the file is unreadable, the previous list stays in force. At startup
- * there is no previous list, so all certificates are refused until the file is repaired.
+ * If the file is unreadable, the previous list stays in force. At startup there is no previous list, so all
+ * certificates are refused until the file is repaired.
+ *
+ * A missing file is an empty list, unless a list with entries is in force. The daemon keeps its certificates
+ * when their directory is deleted, as by a late purge of upstream's package, so it must keep that list too.
  */
 #ifndef QUORATE_QNETD_SERVER_REVOCATION_H
 #define QUORATE_QNETD_SERVER_REVOCATION_H

@@ -6,12 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <qb/qbloop.h>
 #include <qb/qbutil.h>
 
 #include "certs/logic/serial.h"
+#include "common/log/condition.h"
 #include "qnetd/server/revocation.h"
 #include "qnetd/settings.h"
 #include "tests/unit/support/unit.h"
@@ -70,6 +72,7 @@ static void on_change(void *data)
 
 #define GOOD "quorate-revocations 3\nuntil 1800000000 * /alpha\nend\n"
 #define OTHER "quorate-revocations 3\nuntil 1700000000 * /alpha\nend\n"
+#define EMPTY "quorate-revocations 3\nend\n"
 #define DAMAGED "quorate-revocations 3\nuntil 1800000000 * /alpha\nen"
 
 static void assert_reason(const char *words)
@@ -81,6 +84,15 @@ static void assert_reason(const char *words)
         assert_null(reason);
     else
         assert_non_null(reason != NULL ? strstr(reason, words) : NULL);
+}
+
+static bool has_condition(void)
+{
+    for (size_t i = 0; condition_at(i) != NULL; i++) {
+        if (condition_at(i)->code == CONDITION_REVOCATIONS_UNREADABLE)
+            return true;
+    }
+    return false;
 }
 
 TEST(missing_revocation_list_revokes_nothing)
@@ -108,6 +120,40 @@ TEST(damaged_revocation_list_keeps_the_previous_list_in_force)
     put(DAMAGED);
     revocation_reload(&watch);
     assert_reason(NULL);
+    revocation_close(&watch);
+}
+
+TEST(list_with_entries_stays_in_force_when_its_file_or_directory_goes_missing)
+{
+    put(GOOD);
+    revocation_open(&watch, loop, &settings, on_change, NULL);
+    assert_int_equal(unlink(list_file), 0);
+    revocation_reload(&watch);
+    assert_reason("has been revoked");
+    assert_true(has_condition());
+    assert_int_equal(rmdir(dir), 0);
+    revocation_reload(&watch);
+    assert_int_equal(mkdir(dir, 0700), 0);
+    assert_reason("has been revoked");
+    assert_true(has_condition());
+    put(GOOD);
+    revocation_reload(&watch);
+    assert_reason("has been revoked");
+    assert_false(has_condition());
+    revocation_close(&watch);
+}
+
+TEST(valid_empty_list_ends_the_revocations_and_may_then_be_removed)
+{
+    put(GOOD);
+    revocation_open(&watch, loop, &settings, on_change, NULL);
+    put(EMPTY);
+    revocation_reload(&watch);
+    assert_reason(NULL);
+    assert_int_equal(unlink(list_file), 0);
+    revocation_reload(&watch);
+    assert_reason(NULL);
+    assert_false(has_condition());
     revocation_close(&watch);
 }
 
