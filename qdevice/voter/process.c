@@ -5,12 +5,14 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <corosync/corotypes.h>
@@ -22,6 +24,8 @@
 #include "qdevice/logic/voter/voting.h"
 
 #define ORPHAN_LOOK_MS 200 /* how often an orphaned voter checks whether another daemon has started */
+#define SLEEP_MS_MAX 1000  /* the voter wakes at least this often, to set its wake-up timer again */
+#define OVERDUE_MS 2000    /* longer than a running agent takes to replace a silent voter (supervisor.c) */
 
 struct process {
     int fd; /* the socket to the agent; -1 once the agent has exited */
@@ -33,6 +37,8 @@ struct process {
     bool attached;
     votequorum_handle_t handle;
     struct voting_report report;
+    bool has_wake_timer;
+    timer_t wake_timer; /* sends SIGCONT; see sleep_in_poll() */
 };
 
 /* ---- votequorum ---- */
@@ -183,14 +189,29 @@ static void take_commands(struct process *process)
     }
 }
 
-static int time_left_ms(const struct process *process)
+static struct timespec timespec_of_ms(uint64_t ms)
+{
+    return (struct timespec){.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000};
+}
+
+/*
+ * Calls poll(2), until the next vote is due or for `limit_ms`.
+ *
+ * A signal may stop the agent and the voter together, and then nobody would withdraw the vote. So a kernel
+ * timer sends the voter SIGCONT when it is overdue, or when its command expires. A process that runs ignores
+ * that signal. The timer's interval covers a voter that is stopped during a long call into the core. It is no
+ * substitute for setting the timer often: since Linux 6.13, a timer whose signal was ignored does not repeat.
+ */
+static int sleep_in_poll(const struct process *process, struct pollfd *fds, nfds_t count, uint64_t limit_ms)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    uint64_t at_ms = voting_deadline_ms(&process->voting, now_ms);
+    uint64_t until_ms = MIN(MAX(voting_deadline_ms(&process->voting, now_ms), now_ms), now_ms + limit_ms);
+    uint64_t wake_ms = MIN(until_ms + OVERDUE_MS, voting_expiry_ms(&process->voting, now_ms));
+    struct itimerspec wake = {.it_value = timespec_of_ms(wake_ms), .it_interval = timespec_of_ms(OVERDUE_MS)};
 
-    if (at_ms <= now_ms)
-        return 0;
-    return at_ms - now_ms > INT_MAX ? INT_MAX : (int)(at_ms - now_ms);
+    if (process->has_wake_timer)
+        (void)timer_settime(process->wake_timer, TIMER_ABSTIME, &wake, NULL);
+    return poll(fds, count, (int)(until_ms - now_ms));
 }
 
 /*
@@ -248,7 +269,7 @@ static void serve(struct process *process)
                                 {.fd = core_fd(process), .events = POLLIN}};
         bool updated;
 
-        if (!process->has_new_command && poll(fds, 2, time_left_ms(process)) < 0 && errno != EINTR)
+        if (!process->has_new_command && sleep_in_poll(process, fds, 2, SLEEP_MS_MAX) < 0 && errno != EINTR)
             return;
         take_commands(process);
         if (process->must_exit)
@@ -288,9 +309,8 @@ static void outlive_agent(struct process *process)
     vote(process);
     while (clock_monotonic_ms() < until_ms && process->attached) {
         struct pollfd core = {.fd = core_fd(process), .events = POLLIN};
-        int left_ms = time_left_ms(process);
 
-        poll(&core, 1, MIN(left_ms, ORPHAN_LOOK_MS));
+        sleep_in_poll(process, &core, 1, ORPHAN_LOOK_MS);
         if (vote(process))
             until_ms = clock_monotonic_ms() + alive_ms;
         if (voting_is_withdrawn(&process->voting) && another_daemon_runs(process))
@@ -311,11 +331,13 @@ static void be_prompt(void)
 _Noreturn void voter_process_run(int fd, const char *device_name, const char *lock_file)
 {
     static struct process process;
+    struct sigevent wake = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGCONT};
 
     voting_init(&process.voting);
     process.fd = fd;
     snprintf(process.device_name, sizeof(process.device_name), "%s", device_name);
     snprintf(process.lock_file, sizeof(process.lock_file), "%s", lock_file);
+    process.has_wake_timer = timer_create(CLOCK_BOOTTIME, &wake, &process.wake_timer) == 0;
     be_prompt();
     serve(&process);
     outlive_agent(&process);

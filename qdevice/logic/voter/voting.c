@@ -140,9 +140,12 @@ uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms)
 
     if (wants(voting, now_ms, &poll))
         at_ms = voting->poll_now || is_update(voting, &poll) ? now_ms : voting->poll_at_ms;
-    if (voting->told && !is_void(voting, now_ms))
-        at_ms = MIN(at_ms, void_from_ms(voting));
-    return at_ms;
+    return MIN(at_ms, voting_expiry_ms(voting, now_ms));
+}
+
+uint64_t voting_expiry_ms(const struct voting *voting, uint64_t now_ms)
+{
+    return voting->told && !is_void(voting, now_ms) ? void_from_ms(voting) : VOTING_NEVER;
 }
 
 bool voting_is_withdrawn(const struct voting *voting)

@@ -120,6 +120,9 @@ void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enu
 /* Returns when voting_next_poll() must be called again if nothing happens before, or VOTING_NEVER. */
 uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms);
 
+/* Returns when the command in force expires, which is after now_ms, or VOTING_NEVER. */
+uint64_t voting_expiry_ms(const struct voting *voting, uint64_t now_ms);
+
 /*
  * Returns whether the vote is withdrawn: votequorum has accepted a NO for the newest ring, or it refuses
  * polls. A voter whose agent has died waits for this.

@@ -19,7 +19,7 @@ import subprocess
 from collections.abc import Sequence
 from typing import Any
 
-from . import isolate
+from . import hold, isolate
 from .programs import is_ours
 from .wait import Failure, check, wait_for
 
@@ -149,6 +149,7 @@ class Host:
         self.pid = self._hold()
         self._log_count = {}
         self._crashes = []
+        self._held = []
 
     def path(self, *parts: str) -> pathlib.Path:
         """A file of the host, as seen from outside: path("etc", ...) is /etc/corosync, "lib" /var/lib, "log"
@@ -261,18 +262,30 @@ class Host:
             crash = _crash(process.popen.args, None if process.may_crash else process.popen.poll(), process.text())
             check(not crash, f"{process.log}: {crash}")
 
-    def signal_all(self, number: int) -> None:
-        """Send a signal to every program on this host, and to the children that they have forked."""
+    def signal_all(self, number: int) -> set[int]:
+        """Send a signal to every program on this host, and to the children that they have forked. Returns their
+        IDs. To imitate a paused machine, use `pause`."""
         own = os.readlink(f"/proc/{self.pid}/ns/net")
         signalled = {self.pid}
         while True:  # again, because a process may have forked meanwhile
             pids = [int(name) for name in os.listdir("/proc") if name.isdigit() and _net_namespace(name) == own]
             if signalled.issuperset(pids):
-                return
+                return signalled - {self.pid}
             for pid in sorted(set(pids) - signalled):
                 signalled.add(pid)
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, number)
+
+    def pause(self) -> None:
+        """Stop every program until `resume`, including a voter of our device, which would undo a mere SIGSTOP."""
+        self._held = [pid for pid in self.signal_all(signal.SIGSTOP) if _live_name(pid) == "qdevice-voter"]
+        for pid in self._held:
+            hold.hold(pid)
+
+    def resume(self) -> None:
+        while self._held:
+            hold.release(self._held.pop())
+        self.signal_all(signal.SIGCONT)
 
     def lose_power(self, interfaces: Sequence[str]) -> None:
         """Kill every program and replace the namespaces: /run, /dev/shm and all sockets are lost, the disk stays. The
@@ -306,6 +319,15 @@ def _net_namespace(pid: int | str) -> str | None:
         return os.readlink(f"/proc/{pid}/ns/net")
     except OSError:
         return None
+
+
+def _live_name(pid: int) -> str | None:
+    """The name of a process; None if it has exited."""
+    try:
+        name = pathlib.Path(f"/proc/{pid}/comm").read_text().strip()
+    except OSError:
+        return None
+    return name if _net_namespace(pid) else None
 
 
 def wait_gone(pid: int, deadline_s: float) -> None:

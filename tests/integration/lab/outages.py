@@ -15,7 +15,6 @@ import dataclasses
 import math
 import pathlib
 import shutil
-import signal
 from collections.abc import Callable, Collection
 from typing import Any
 
@@ -178,10 +177,10 @@ def _pause(lab: Lab, seconds: float) -> Result:
     """As a hypervisor does it: the host's kernel does not answer either, and its clock goes on."""
     cluster = _one_node_off(lab)
     host = cluster.nodes[2].host
-    host.signal_all(signal.SIGSTOP)
+    host.pause()
     lab.note("node 2 is paused")
     start_ns = _unplug(lab, seconds, host.name)
-    host.signal_all(signal.SIGCONT)
+    host.resume()
     return Result(_lost_s(cluster, [2], start_ns))
 
 
@@ -299,9 +298,9 @@ def _cut_off_and_stall(lab: Lab, stall_s: float, after_s: float) -> Result:
     cluster = _healthy(lab)
     cluster.isolate_host(1)
     pause_ms(after_s * 1000)
-    cluster.nodes[1].host.signal_all(signal.SIGSTOP)
+    cluster.nodes[1].host.pause()
     pause_ms(stall_s * 1000)
-    cluster.nodes[1].host.signal_all(signal.SIGCONT)
+    cluster.nodes[1].host.resume()
     return _split_brain(lab, 20)
 
 

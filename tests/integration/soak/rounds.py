@@ -237,13 +237,13 @@ class _Round:
     def _pause_host(self, accident, host):
         """As a hypervisor does it: the host's kernel does not answer either. Its monotonic clock goes on."""
         outages = [self._begin("paused", host, daemon) for daemon in self.units[host]]
-        self.hosts[host].signal_all(signal.SIGSTOP)
+        self.hosts[host].pause()
         self.dark.add(host)
         self._rewire()
         yield from _sleep(accident.lasts_s)
         self.dark.remove(host)
         self._rewire()
-        self.hosts[host].signal_all(signal.SIGCONT)
+        self.hosts[host].resume()
         for outage in outages:
             outage.end_ns = now_ns()
 

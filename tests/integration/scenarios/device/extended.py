@@ -3,7 +3,6 @@
 (docs/design/safety.md)."""
 
 import shutil
-import signal
 
 import pytest
 
@@ -161,11 +160,11 @@ def test_device_extended_ends_in_pause__resumed_node_gives_up_quorum_at_once(lab
     wait_extended(survivor)
     cluster.isolate_host(2)
     survivor.hang_corosync()
-    survivor.host.signal_all(signal.SIGSTOP)
+    survivor.host.pause()
     cluster.nodes[1].boot()
     cluster.wait_quorate([1])
     told = len(survivor.watch.update().told)
-    survivor.host.signal_all(signal.SIGCONT)
+    survivor.host.resume()
     wait_for(
         "node 2 to withdraw its quorum",
         lambda: any(values.get("quorate") == "0" for _, values in survivor.watch.update().told[told:]),

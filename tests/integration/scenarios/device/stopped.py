@@ -10,6 +10,7 @@ import signal
 
 import pytest
 
+from lab import hold
 from lab.our_device import check_no_overlap, helper, lost_after_ms, our_cluster, split, status, wait_cast
 from lab.wait import now_ns, pause_ms, wait_for
 
@@ -58,6 +59,44 @@ def test_device_stopped_after_partition__other_node_wins(lab):
     _stop_agent(lab, cluster)
     cluster.wait_quorate([2], not_quorate=[1])
     _goes_on(lab, cluster)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("when", [pytest.param("in_split", marks=pytest.mark.ci), "before_split", "as_lease_ends"])
+def test_device_stopped_with_its_voter__vote_still_ends_with_the_lease(lab, when):
+    """A signal stops both the agent and the voter of the favourite. The kernel resumes the voter, which casts NO."""
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    wait_cast(node, "yes")
+    if when != "before_split":
+        split(cluster, 1, 2)
+    if when == "as_lease_ends":
+        cluster.block_arbiter(1)
+        wait_for("the lease to be nearly over", lambda: status(node)["vote"]["lease_left_ms"] < 400, 10)
+    voter = helper(node, _VOTER)
+    _stop_agent(lab, cluster)
+    os.kill(voter, signal.SIGSTOP)
+    if when == "before_split":
+        cluster.partition([1], [2])
+    cluster.wait_quorate([2], not_quorate=[1])
+    check_no_overlap(lab)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_orphaned_voter_stopped__still_answers_the_next_ring(lab):
+    """The favourite's agent is killed, its voter is stopped after its NO, and the LAN is partitioned. Votequorum
+    would show its old quorum for 30 s if the voter did not answer for the new ring."""
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    wait_cast(node, "yes")
+    voter = helper(node, _VOTER)
+    node.device.kill()
+    cluster.wait_votes({2: "ACK"})
+    cluster.hold("the agent is dead", [1, 2], 1)
+    os.kill(voter, signal.SIGSTOP)
+    cluster.partition([1], [2])
+    cluster.wait_quorate([2], not_quorate=[1])
+    check_no_overlap(lab)
 
 
 def _with_heuristics(lab):
@@ -203,14 +242,14 @@ def test_device_late_no_wakes_the_ring(lab):
     node = cluster.nodes[1]
     cluster.block_arbiter(1, 2)
     wait_cast(node, "no")
-    pids = [node.device.pid, helper(node, _VOTER)]
-    for pid in pids:
-        os.kill(pid, signal.SIGSTOP)
+    voter = helper(node, _VOTER)
+    node.device.signal(signal.SIGSTOP)
+    hold.hold(voter)
     cluster.partition([1], [2])
     wait_for("the new ring", lambda: set(node.watch.update().rings[-1][1]) == {1}, 30)
     pause_ms(50)
     start = now_ns()
-    for pid in reversed(pids):
-        os.kill(pid, signal.SIGCONT)
+    hold.release(voter)
+    node.device.signal(signal.SIGCONT)
     cluster.wait_quorate([], not_quorate=[1, 2])
     lab.check_took("losing quorum", lost_after_ms(cluster, 1, start), 300, start)
