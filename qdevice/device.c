@@ -540,11 +540,15 @@ static void reload(void *context)
 
     fresh = credentials_open(device->settings, &device->files, &why);
     if (fresh != NULL) {
+        struct agent_event event = {.type = AGENT_EV_CREDENTIALS};
+
+        event.u.credentials.has_replaced_cas =
+            device->credentials != NULL && !credentials_share_ca(device->credentials, fresh);
         tls_credentials_unref(device->credentials);
         device->credentials = fresh;
         log_line(LOG_NOTICE, "Reload: new connections use the certificates just read");
         condition_clear(CONDITION_CERTIFICATES_UNUSABLE);
-        step(device, &(struct agent_event){.type = AGENT_EV_CREDENTIALS});
+        step(device, &event);
     } else if (device->credentials == NULL) {
         log_line(LOG_ERR, "Reload failed: %s", why.text);
     } else {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qdevice/link/credentials.h"
 
+#include <string.h>
+
 #include "certs/store/place.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
@@ -48,4 +50,17 @@ struct tls_credentials *credentials_open(const struct qdevice_settings *settings
     if (tls_facts_clock_warning(facts, time(NULL), warning))
         log_line(LOG_WARNING, "TLS: %s", warning);
     return credentials;
+}
+
+bool credentials_share_ca(const struct tls_credentials *one, const struct tls_credentials *other)
+{
+    const struct tls_facts *a = tls_credentials_facts(one), *b = tls_credentials_facts(other);
+
+    for (size_t i = 0; i < a->ca_count; i++) {
+        for (size_t j = 0; j < b->ca_count; j++) {
+            if (memcmp(a->ca[i].fingerprint, b->ca[j].fingerprint, sizeof(a->ca[i].fingerprint)) == 0)
+                return true;
+        }
+    }
+    return false;
 }

@@ -25,4 +25,7 @@ struct tls_credentials *credentials_open(const struct qdevice_settings *settings
 /* Returns whether the files have changed since they were loaded, and should be loaded again. */
 bool credentials_are_old(const struct qdevice_settings *settings, struct tls_file_watch *files);
 
+/* Returns whether some CA is trusted by both. */
+bool credentials_share_ca(const struct tls_credentials *one, const struct tls_credentials *other);
+
 #endif

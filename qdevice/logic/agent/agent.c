@@ -180,6 +180,18 @@ static void follow_token(struct agent *a)
         link_restart(a, "the ring's timeouts have changed");
 }
 
+/*
+ * Leaves an arbiter whose CA is no longer trusted. If the old arbiter still runs, the connection would last
+ * until something else ends it. The nodes would then move to the new arbiter one by one, at any time, and
+ * each arbiter could vote for another partition. A CA rollover keeps one CA, and so keeps the connection.
+ */
+static void on_credentials(struct agent *a, bool has_replaced_cas)
+{
+    rounds_forget_refusals(a);
+    if (has_replaced_cas && a->link.state != AGENT_IDLE)
+        link_restart(a, "the trusted CAs have been replaced");
+}
+
 /* ---- the core ---- */
 
 static void on_nodelist(struct agent *a, const struct agent_event *event)
@@ -359,7 +371,7 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         election_on_peer_votes(a);
         return;
     case AGENT_EV_CREDENTIALS:
-        rounds_forget_refusals(a);
+        on_credentials(a, event->u.credentials.has_replaced_cas);
         return;
     case AGENT_EV_SHUTDOWN:
         if (event->u.stopping != NULL)

@@ -206,6 +206,9 @@ struct agent_event {
             struct wire_bytes bytes;
         } group_message;
         struct agent_confirm_off confirm_off;
+        struct {
+            bool has_replaced_cas; /* none of the CAs that were trusted before is trusted now */
+        } credentials;
         /* For SHUTDOWN: "shutdown" or "leave", for the arbiter's roster. If NULL, the arbiter is not told. */
         const char *stopping;
     } u;

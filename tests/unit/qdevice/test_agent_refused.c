@@ -196,6 +196,20 @@ TEST(new_certificate_does_not_cut_short_the_lookup_after_a_long_pause)
     assert_string_equal(agent_driver_pass(&d, 1), "");
 }
 
+static const char *replace_cas(void)
+{
+    return agent_driver_step(
+        &d, &(struct agent_event){.type = AGENT_EV_CREDENTIALS, .u.credentials.has_replaced_cas = true});
+}
+
+TEST(replacing_all_cas_ends_the_session_but_keeping_one_does_not)
+{
+    agent_driver_reconnect(&d);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_CREDENTIALS), "");
+    assert_non_null(strstr(replace_cas(), "CLOSE"));
+    agent_driver_reconnect(&d);
+}
+
 TEST(new_certificate_does_not_connect_a_device_whose_core_has_gone)
 {
     expect_long_pauses_after_a_minute();

@@ -143,10 +143,6 @@ def test_certs_thief_behind_the_name__guide_fails_until_the_name_is_right(lab, b
     for node, code in zip(nodes, codes):
         _follow(node, block, names, stdin=code, statuses=[0, WAITING])
         assert _cas(node, "corosync-qdevice-net-certutil") == _cas(arbiter), f"the CAs of {node.host.name}"
-    # A new certificate does not end a connection. That is why the guide has a step that checks on the arbiter.
-    assert "every node is connected" not in " ".join(quorate(arbiter, status=None).out.split())
-    for node in nodes:
-        assert admin.systemctl(node, "restart")
     wait_says(arbiter, "every node is connected and has the arbiter's vote")
     site.check_kept_quorum()
 
