@@ -149,7 +149,7 @@ dist-hook:
 	Q_SRC='$(abs_srcdir)' $(PYTHON3) -B $(srcdir)/tests/lint/tree.py >$(distdir).list
 	tar -C $(srcdir) -cf - -T - <$(distdir).list | tar -C $(distdir) -xf -
 	rm $(distdir).list
-	$(srcdir)/.ci/commit >$(distdir)/.commit
+	$(srcdir)/.ci/commit --stamp >$(distdir)/.commit
 AM_DISTCHECK_CONFIGURE_FLAGS = \
 	--with-systemdsystemunitdir='$${prefix}/lib/systemd/system' \
 	--with-sysusersdir='$${prefix}/lib/sysusers.d'
