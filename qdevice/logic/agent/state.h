@@ -167,7 +167,8 @@ enum problem_rank {
 struct problem_part {
     char text[PROBLEM_SIZE]; /* the whole explanation, or "" */
     enum obstacle obstacle;
-    bool is_refusal; /* the arbiter refuses this node */
+    bool is_refusal;    /* the arbiter refuses this node */
+    uint32_t max_nodes; /* the arbiter's limit, if the cluster exceeds it; otherwise 0 */
     enum problem_rank rank;
     struct endpoint at;
     char detail[PROBLEM_SIZE];          /* what went wrong at that endpoint */

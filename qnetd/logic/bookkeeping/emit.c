@@ -50,8 +50,8 @@ void emit_echo(struct arbiter *a, struct session *session, struct wire_bytes req
     send_span(a, session, span);
 }
 
-void emit_error(struct arbiter *a, struct session *session, enum wire_error error,
-                const struct wire_message *about)
+static void send_error(struct arbiter *a, struct session *session, enum wire_error error,
+                       const struct wire_message *about, const char *fields)
 {
     struct wire_message *reply = &a->reply;
 
@@ -62,7 +62,20 @@ void emit_error(struct arbiter *a, struct session *session, enum wire_error erro
         reply->seq = about->seq;
     }
     reply->u.server_error.error = error;
+    wire_set_fields(reply, fields);
     emit_message(a, session, reply);
+}
+
+void emit_error(struct arbiter *a, struct session *session, enum wire_error error,
+                const struct wire_message *about)
+{
+    send_error(a, session, error, about, "");
+}
+
+void emit_node_limit(struct arbiter *a, struct session *session, enum wire_error error,
+                     const struct wire_message *about)
+{
+    send_error(a, session, error, about, fields_of("max_nodes=%u", a->settings.nodes_per_cluster_max).line);
 }
 
 void emit_start_tls(struct arbiter *a, const struct session *session)

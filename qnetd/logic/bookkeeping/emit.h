@@ -21,6 +21,10 @@ void emit_echo(struct arbiter *a, struct session *session, struct wire_bytes req
 void emit_error(struct arbiter *a, struct session *session, enum wire_error error,
                 const struct wire_message *about);
 
+/* Sends SERVER_ERROR like emit_error(), and names max_nodes_per_cluster as its cause. Only for our device. */
+void emit_node_limit(struct arbiter *a, struct session *session, enum wire_error error,
+                     const struct wire_message *about);
+
 /* Asks the shell to begin the TLS handshake. */
 void emit_start_tls(struct arbiter *a, const struct session *session);
 

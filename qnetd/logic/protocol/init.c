@@ -306,6 +306,8 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
     if (cluster == NULL)
         return WIRE_ERROR_INTERNAL;
     if (is_full(a, cluster, init->node_id)) {
+        if ((message->present & WIRE_HAS_LEASE) != 0) /* upstream's device would exit after an error */
+            emit_node_limit(a, session, WIRE_ERROR_INVALID_CONFIG_LIST, message);
         emit_close(a, session, "cluster \"%s\" already has %u nodes (max_nodes_per_cluster)", cluster->label,
                    a->settings.nodes_per_cluster_max);
         return WIRE_ERROR_INTERNAL;

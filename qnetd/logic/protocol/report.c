@@ -99,6 +99,22 @@ static bool names_too_many(const struct arbiter *a, const struct cluster *cluste
     return view_names_too_many(cluster, list, 2 * a->settings.nodes_per_cluster_max);
 }
 
+/* Answers a list with an error. If the list is too long, the log and our device are told the limit. */
+static void refuse_list(struct arbiter *a, struct session *session, enum wire_error error,
+                        const struct wire_message *message)
+{
+    uint32_t count = message->u.node_list.node_count, limit = a->settings.nodes_per_cluster_max;
+
+    if (count > limit)
+        emit_session_note(a, LOG_WARNING, session,
+                          "its list has %u nodes, but a cluster may have only %u (max_nodes_per_cluster)",
+                          count, limit);
+    if (count > limit && session->member->is_our_device)
+        emit_node_limit(a, session, error, message);
+    else
+        emit_error(a, session, error, message);
+}
+
 static bool names_two_nodes(const struct wire_node_list *list)
 {
     return list->node_count == 2 && list->nodes[0].node_id != list->nodes[1].node_id;
@@ -152,7 +168,7 @@ static void on_config(struct arbiter *a, struct session *session, const struct w
     if (algorithm_of(session)->two_nodes_only && !names_two_nodes(list))
         error = WIRE_ERROR_UNSUPPORTED_ALGORITHM;
     if (error != WIRE_ERROR_NONE) {
-        emit_error(a, session, error, message);
+        refuse_list(a, session, error, message);
         return;
     }
     list_to_set(list, &config);
@@ -184,7 +200,7 @@ static void on_membership(struct arbiter *a, struct session *session, const stru
     struct node_set membership = {NULL, 0};
 
     if (error != WIRE_ERROR_NONE) {
-        emit_error(a, session, error, message);
+        refuse_list(a, session, error, message);
         return;
     }
     list_to_set(list, &membership);

@@ -52,6 +52,7 @@ static bool store(struct agent *a, const struct endpoint *at, enum problem_rank 
     p->rank = endpoint_is_known(a, at) || obstacle == OBSTACLE_NAME ? rank : PROBLEM_NONE;
     p->obstacle = obstacle;
     p->is_refusal = false;
+    p->max_nodes = 0;
     snprintf(p->detail, sizeof(p->detail), "%s", text);
     return true;
 }
@@ -71,6 +72,11 @@ void problem_note_refusal(struct agent *a, enum obstacle obstacle, const char *t
     (void)store(a, &a->link.peer, PROBLEM_ANSWER, obstacle, words);
     a->problem.is_refusal = true;
     publish(a);
+}
+
+void problem_note_node_limit(struct agent *a, uint32_t max_nodes)
+{
+    a->problem.max_nodes = max_nodes;
 }
 
 void problem_on_failed_lookup(struct agent *a, size_t host, const char *error)

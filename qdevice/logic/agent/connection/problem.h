@@ -18,6 +18,9 @@ void problem_note(struct agent *a, const struct endpoint *at, enum problem_rank 
  */
 void problem_note_refusal(struct agent *a, enum obstacle obstacle, const char *text);
 
+/* Adds to the problem just reported that the cluster has more nodes than the arbiter allows. */
+void problem_note_node_limit(struct agent *a, uint32_t max_nodes);
+
 /* Reports that a lookup has failed with this error or, if that is NULL, is overdue. */
 void problem_on_failed_lookup(struct agent *a, size_t host, const char *error);
 

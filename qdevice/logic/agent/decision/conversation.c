@@ -6,8 +6,10 @@
  */
 #include "qdevice/logic/agent/decision/conversation.h"
 
+#include "common/base/printable.h"
 #include "qdevice/logic/agent/base/store.h"
 #include "qdevice/logic/agent/connection/link.h"
+#include "qdevice/logic/agent/connection/problem.h"
 #include "qdevice/logic/agent/connection/rounds.h"
 #include "qdevice/logic/agent/decision/vote.h"
 #include "qdevice/logic/agent/reports/claim.h"
@@ -179,6 +181,25 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
 
 /* ---- all messages ---- */
 
+static void on_server_error(struct agent *a, const struct wire_message *message)
+{
+    char line[FIELDS_SIZE] = "";
+    uint32_t max_nodes;
+
+    if ((message->present & WIRE_HAS_FIELDS) != 0)
+        printable_text(message->fields.data, message->fields.size, line, sizeof(line));
+    max_nodes = fields_number(line, "max_nodes");
+    if (max_nodes == 0) {
+        link_drop(a, OBSTACLE_UNKNOWN, "it reports an error: %s",
+                  wire_error_text(message->u.server_error.error));
+        return;
+    }
+    link_drop(a, OBSTACLE_SETTINGS,
+              "it allows at most %u nodes in a cluster: raise max_nodes_per_cluster on the arbiter",
+              max_nodes);
+    problem_note_node_limit(a, max_nodes);
+}
+
 void conversation_on_message(struct agent *a, const struct wire_message *message)
 {
     bool greeting = message->type == WIRE_PREINIT_REPLY || message->type == WIRE_INIT_REPLY;
@@ -188,8 +209,7 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
         return;
     }
     if (message->type == WIRE_SERVER_ERROR) {
-        link_drop(a, OBSTACLE_UNKNOWN, "it reports an error: %s",
-                  wire_error_text(message->u.server_error.error));
+        on_server_error(a, message);
         return;
     }
     if (!a->core.has_ring && message->type == WIRE_SET_OPTION_REPLY) {

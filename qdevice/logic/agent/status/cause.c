@@ -74,6 +74,8 @@ void cause_of_vote(const struct agent *a, struct agent_status *status)
                    end_ms == AGENT_NEVER ? WIRE_FOREVER_S : (uint32_t)((end_ms - a->now_ms + 999) / 1000));
     if (a->link.state != AGENT_READY && a->problem.text[0] != '\0')
         fields_add(cause, "obstacle=%s", obstacle_name(a->problem.obstacle));
+    if (a->link.state != AGENT_READY && a->problem.max_nodes != 0)
+        fields_add(cause, "max_nodes=%u", a->problem.max_nodes);
     if (a->verdict.reason[0] != '\0')
         fields_add(cause, "%s", a->verdict.cause);
 }
