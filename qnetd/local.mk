@@ -26,6 +26,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/lease.c \
 	qnetd/logic/owner.c \
 	qnetd/logic/protocol/confirm_off.c \
+	qnetd/logic/protocol/copies.c \
 	qnetd/logic/protocol/departure.c \
 	qnetd/logic/protocol/dispatch.c \
 	qnetd/logic/protocol/init.c \

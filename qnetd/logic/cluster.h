@@ -18,6 +18,7 @@
 #include "common/base/node_set.h"
 #include "common/wire/wire.h"
 #include "qnetd/logic/algorithms/verdict.h"
+#include "qnetd/logic/claimant.h"
 #include "qnetd/logic/grant_record.h"
 
 /*
@@ -113,8 +114,6 @@ struct member_vote {
     uint64_t explanation;
     /* A hash of what the device was last told about the other nodes (presence.c). */
     uint64_t presence;
-    /* When another connection last tried to join with this node ID, or 0 if none has. */
-    uint64_t contested_ms;
 };
 
 enum grant_state {
@@ -382,7 +381,9 @@ struct cluster {
         uint64_t seen_ms;
         char refused_host[64];
         char connected_host[64];
+        bool has_left; /* the machine at connected_host is no longer connected */
     } duplicate;
+    struct claimants claimants;
     /* For status: the latest refusal of a node whose algorithm or tie-breaker differs from the members'. */
     struct {
         uint32_t node_id; /* 0 if no such node was refused */

@@ -93,6 +93,7 @@ static void cluster_free(struct cluster *cluster)
     node_set_fini(&cluster->confirmed_off);
     node_set_fini(&cluster->unrivalled);
     node_set_fini(&cluster->superseded);
+    free(cluster->claimants.items);
     free((void *)cluster->name.data);
     free(cluster);
 }

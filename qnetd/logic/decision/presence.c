@@ -18,6 +18,7 @@
  * "quorum_settings=differ" says that they agree on that, but not on a setting such as two_node.
  * "duplicate" is sent once for each refused connection from another machine with a member's node ID. "from"
  * is the address of that machine, and "connected_from" is the member's. Either machine may be the copy.
+ * "left=1" says that the member has disconnected since, and "duplicate=none" that the refusals have ended.
  */
 #include "qnetd/logic/decision/presence.h"
 
@@ -144,34 +145,34 @@ void presence_on_report(struct arbiter *a, struct session *session, struct wire_
     presence_announce(a, session->cluster);
 }
 
-/* Copies a peer's address without its port. */
-static void copy_host(const char *peer, char *host, size_t size)
+static void tell_all(struct arbiter *a, const struct cluster *cluster, const char *line)
 {
-    const char *port = strrchr(peer, ':');
-
-    printable_text(peer, port != NULL ? (size_t)(port - peer) : strlen(peer), host, size);
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->reported.wants_presence)
+            tell(a, m, line);
 }
 
-/*
- * A node that has crashed and restarted is also refused as a duplicate, until its old connection times out.
- * So there are two machines only if the connected one has been heard from since an earlier refusal.
- */
-void presence_on_duplicate(struct arbiter *a, struct cluster *cluster, uint32_t node_id, const char *peer)
+void presence_on_duplicate(struct arbiter *a, struct cluster *cluster, const struct claimant *claimant,
+                           bool is_original_connected)
 {
-    struct member *original = cluster_find_member(cluster, node_id);
     char line[FIELDS_SIZE] = "";
 
-    if (original->vote.contested_ms != 0 && original->heard_ms > original->vote.contested_ms) {
-        cluster->duplicate.node_id = node_id;
-        cluster->duplicate.seen_ms = a->now_ms;
-        copy_host(peer, cluster->duplicate.refused_host, sizeof(cluster->duplicate.refused_host));
-        copy_host(original->peer, cluster->duplicate.connected_host,
-                  sizeof(cluster->duplicate.connected_host));
-        fields_add(line, "duplicate=%u from=%s connected_from=%s", node_id, cluster->duplicate.refused_host,
-                   cluster->duplicate.connected_host);
-        for (const struct member *m = cluster->members; m != NULL; m = m->next)
-            if (m->reported.wants_presence)
-                tell(a, m, line);
-    }
-    original->vote.contested_ms = a->now_ms;
+    cluster->duplicate.node_id = claimant->node_id;
+    cluster->duplicate.seen_ms = a->now_ms;
+    cluster->duplicate.has_left = !is_original_connected;
+    memcpy(cluster->duplicate.refused_host, claimant->machine.host, sizeof(claimant->machine.host));
+    memcpy(cluster->duplicate.connected_host, claimant->original.host, sizeof(claimant->original.host));
+    fields_add(line, "duplicate=%u from=%s connected_from=%s%s", claimant->node_id, claimant->machine.host,
+               claimant->original.host, is_original_connected ? "" : " left=1");
+    tell_all(a, cluster, line);
+}
+
+/* A device takes any line without "from" for the description, so the description has to be repeated. */
+void presence_on_duplicate_admitted(struct arbiter *a, struct cluster *cluster)
+{
+    char line[FIELDS_SIZE] = "duplicate=none";
+
+    cluster->duplicate.node_id = 0;
+    describe(cluster, line);
+    tell_all(a, cluster, line);
 }

@@ -14,7 +14,11 @@ void presence_announce(struct arbiter *a, struct cluster *cluster);
 /* Stores what a device reports about its host. From then on, the device is told about the other nodes. */
 void presence_on_report(struct arbiter *a, struct session *session, struct wire_bytes fields);
 
-/* Notes that an INIT from `peer` was refused because this member is connected. */
-void presence_on_duplicate(struct arbiter *a, struct cluster *cluster, uint32_t node_id, const char *peer);
+/* Raises or renews the alarm about a second machine with a node's ID, which has just been refused. */
+void presence_on_duplicate(struct arbiter *a, struct cluster *cluster, const struct claimant *claimant,
+                           bool is_original_connected);
+
+/* Ends that alarm, because the machine is no longer refused. */
+void presence_on_duplicate_admitted(struct arbiter *a, struct cluster *cluster);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * Handles INIT, with which a connection joins a cluster (docs/spec/qnet-protocol.md section 7).
  *
- * Nothing is stored until all checks have passed, so a refused INIT has no side effects (defect P2). The
+ * No member is changed until all checks have passed, so a refused INIT affects no vote (defect P2). The
  * order of the checks and their error codes match upstream's arbiter, including two late checks whose errors
  * override earlier ones.
  */
@@ -17,8 +17,8 @@
 #include "qnetd/logic/bookkeeping/session.h"
 #include "qnetd/logic/cluster.h"
 #include "qnetd/logic/decision/delivery.h"
-#include "qnetd/logic/decision/presence.h"
 #include "qnetd/logic/lease.h"
+#include "qnetd/logic/protocol/copies.h"
 #include "qnetd/logic/protocol/departure.h"
 #include "qnetd/logic/rules/agreement.h"
 #include "qnetd/logic/rules/arrival.h"
@@ -287,11 +287,15 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
         cluster->namesake_ms = a->now_ms;
         return WIRE_ERROR_NAME_TAKEN;
     }
+    if (cluster != NULL)
+        copies_review(cluster);
     replace_former_connection(a, session, message);
     cluster = registry_find(a, name);
     error = cluster != NULL ? check_cluster(cluster, init) : WIRE_ERROR_NONE;
     if (error == WIRE_ERROR_DUPLICATE_NODE_ID)
-        presence_on_duplicate(a, cluster, init->node_id, session->peer);
+        copies_on_duplicate(a, cluster, session, message);
+    if (error == WIRE_ERROR_NONE && cluster != NULL && !copies_admit(a, cluster, session, message))
+        error = WIRE_ERROR_DUPLICATE_NODE_ID;
     if (error == WIRE_ERROR_TIE_BREAKER_DIFFERS || error == WIRE_ERROR_ALGORITHM_DIFFERS) {
         cluster->dissenter.node_id = init->node_id;
         cluster->dissenter.seen_ms = a->now_ms;

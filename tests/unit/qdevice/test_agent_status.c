@@ -218,6 +218,16 @@ TEST(control_characters_in_the_arbiters_fields_do_not_reach_the_status)
     assert_null(strchr(agent_driver_status(&d).presence, '\033'));
 }
 
+TEST(warning_about_a_duplicate_follows_the_original_and_ends_when_the_duplicate_is_admitted)
+{
+    tell_fields("duplicate=2 from=192.0.2.7 connected_from=192.0.2.1 left=1");
+    assert_int_equal(agent_driver_logged(&d, "192.0.2.1 was connected to the arbiter"), 1);
+    tell_fields("absent=2 connected=1");
+    assert_true(d.has_condition[CONDITION_DUPLICATE_NODE]);
+    tell_fields("duplicate=none absent=2 connected=1");
+    assert_false(d.has_condition[CONDITION_DUPLICATE_NODE]);
+}
+
 TEST(duplicate_node_is_a_condition_until_the_arbiter_has_not_reported_it_for_20_s)
 {
     tell_fields("seen=1,2");

@@ -77,10 +77,11 @@ static void on_init_refused(struct agent *a, enum wire_error error)
 {
     switch (error) {
     case WIRE_ERROR_DUPLICATE_NODE_ID:
-        link_drop(a, OBSTACLE_DUPLICATE,
-                  "another connection uses node id %u; if that is this node's previous connection, it will "
-                  "time out",
-                  a->config.node_id);
+        link_drop(
+            a, OBSTACLE_DUPLICATE,
+            "another connection uses node id %u, or did until recently; if that is this node's previous "
+            "connection, it will time out, and otherwise one of the two machines is a copy",
+            a->config.node_id);
         return;
     case WIRE_ERROR_TIE_BREAKER_DIFFERS:
         link_drop(a, OBSTACLE_SETTINGS,

@@ -45,6 +45,8 @@ void presence_on_fields(struct agent *a, struct wire_bytes fields)
     if (refused == NULL) {
         memcpy(a->presence.seen, line, sizeof(line));
         a->presence.seen_ms = a->now_ms;
+        if (a->presence.duplicate_until_ms != 0 && fields_is(line, "duplicate", "none"))
+            a->presence.duplicate_until_ms = a->now_ms;
         return;
     }
     connected = fields_find(line, "connected_from");
@@ -53,10 +55,10 @@ void presence_on_fields(struct agent *a, struct wire_bytes fields)
     a->presence.duplicate_until_ms = a->now_ms + DUPLICATE_MS;
     agent_act_condition(
         a, CONDITION_DUPLICATE_NODE, LOG_CRIT,
-        "Two machines claim to be node %u of this cluster: %.*s is connected to the arbiter, and "
+        "Two machines claim to be node %u of this cluster: %.*s %s connected to the arbiter, and "
         "%.*s is being refused. Either may be the real node. Switch off the one that is a copy",
-        fields_number(line, "duplicate"), (int)strcspn(connected, " "), connected, (int)strcspn(refused, " "),
-        refused);
+        fields_number(line, "duplicate"), (int)strcspn(connected, " "), connected,
+        fields_number(line, "left") != 0 ? "was" : "is", (int)strcspn(refused, " "), refused);
 }
 
 /* The warning's expiry needs no timer: echoes and attempts to connect cause steps often enough. */
