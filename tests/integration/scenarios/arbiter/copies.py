@@ -2,6 +2,7 @@
 """Copies of a cluster's nodes, with the same name and certificate, reach the arbiter (qnetd/logic/protocol/copies.c)."""
 
 import json
+import struct
 
 import pytest
 
@@ -43,12 +44,18 @@ def _wait_connected(arbiter, *nodes):
     arbiter.lab.note(f"connected: {wanted}")
 
 
-@pytest.mark.parametrize(("away", "back"), [pytest.param("stop", "start", marks=pytest.mark.ci), ("power_off", "boot")])
-def test_copies_wait_for_a_reboot__survivor_keeps_the_vote(lab, away, back):
-    """Copies of both nodes are being refused when the real favourite reboots. They stay out, and it gets back in."""
+@pytest.mark.parametrize(
+    ("away", "back", "ring_seq"),
+    [pytest.param("stop", "start", 100, marks=pytest.mark.ci), ("power_off", "boot", 100), ("power_off", "boot", 0)],
+)
+def test_copies_wait_for_a_reboot__survivor_keeps_the_vote(lab, away, back, ring_seq):
+    """Copies of both nodes are being refused when the real favourite reboots. They stay out, and it gets back in.
+    The copies' ring is newer than the real one, or has the same ID if both clusters are new."""
     arbiter, real, copies = _real_and_copies(lab)
     _start(real)
     _wait_connected(arbiter, *real.nodes.values())
+    for i, node in copies.nodes.items():
+        node.host.path("lib", "corosync", f"ringid_{i}").write_bytes(struct.pack("=Q", ring_seq))
     _start(copies)
     wait_for("the alarm", lambda: _alarm(arbiter), 30)
     copies.hold("both copies are refused", [1, 2], 10)
