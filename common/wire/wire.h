@@ -87,8 +87,8 @@ enum wire_tlv {
      *    has sent FIELDS gets this.
      *  - In PREINIT_REPLY, it is "arbiter=ID", which tells independent arbiters apart. This is sent only if
      *    PREINIT had FIELDS.
-     *  - In SERVER_ERROR, it is "max_nodes=N" if the cluster has too many nodes. This is sent only to a device
-     *    that has sent LEASE.
+     *  - In SERVER_ERROR, it is "max_nodes=N" if the cluster has too many nodes. This is sent only to a
+     *    device that has sent LEASE.
      *
      * INSTANCE (u64), in INIT, is a random number that identifies the device's process. A new connection with
      * the same node and instance replaces the old connection, instead of being refused as a duplicate.

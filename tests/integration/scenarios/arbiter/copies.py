@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Copies of a cluster's nodes, with the same name and certificate, reach the arbiter (qnetd/logic/protocol/copies.c)."""
+"""Copies of the nodes, with the same name and certificate, reach the arbiter (qnetd/logic/protocol/copies.c)."""
 
 import json
 import struct
