@@ -23,6 +23,7 @@
 #include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/os/clock.h"
+#include "common/os/script.h"
 #include "qdevice/heuristics/protocol.h"
 #include "qdevice/logic/config/command_line.h"
 
@@ -225,7 +226,8 @@ _Noreturn static void become_command(const struct worker *worker, const struct c
                                      int output_fd)
 {
     sigset_t none;
-    int null_fd = open("/dev/null", O_RDONLY);
+    int null_fd = open("/dev/null", O_RDONLY), error;
+    const char *flaw;
 
     setsid();
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* in case the worker is killed */
@@ -241,7 +243,9 @@ _Noreturn static void become_command(const struct worker *worker, const struct c
         execvp(command->line.arguments[0], command->line.arguments);
     else
         execv(command->line.arguments[0], command->line.arguments);
-    fprintf(stderr, "cannot be executed: %s\n", strerror(errno));
+    error = errno;
+    flaw = script_flaw(command->line.arguments[0]);
+    fprintf(stderr, "cannot be executed: %s\n", flaw != NULL ? flaw : strerror(error));
     _exit(127);
 }
 

@@ -51,6 +51,7 @@ def _begin(lab, commands, arbiter="ours", **config):
     _, cluster = our_cluster(lab, arbiter, wait=False, start=False, heuristics={**_TIMES, **commands}, **config)
     _script(cluster, "forks", _SCRIPT)
     _script(cluster, "brief", _BRIEF_SCRIPT)
+    _script(cluster, "crlf", "#!/bin/sh\r\nexit 0\r\n")
     return cluster
 
 
@@ -72,6 +73,7 @@ def _none_survive(cluster):
         pytest.param(f"/usr/bin/sleep {_HANG}", "did not finish in time", id="hang", marks=pytest.mark.ci),
         pytest.param("/usr/bin/ls /nonexistent-864210", "cannot access", id="fail"),
         pytest.param("/nonexistent/program", "cannot be executed", id="missing"),
+        pytest.param("/etc/corosync/crlf", "ends with a carriage return", id="crlf"),
         pytest.param("/usr/bin/yes 864214", "did not finish in time", id="print"),
         pytest.param("/etc/corosync/forks", "did not finish in time", id="fork"),
     ],
