@@ -67,6 +67,7 @@ libshell_a_SOURCES = \
 	common/os/loop_timer.c \
 	common/os/options.c \
 	common/os/qb_listener.c \
+	common/os/saved_log.c \
 	common/os/script.c \
 	common/os/tcp.c \
 	common/os/terminal.c \

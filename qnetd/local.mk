@@ -50,6 +50,7 @@ libqnetd_a_SOURCES = \
 	qnetd/etcd/view.c \
 	qnetd/server/actions.c \
 	qnetd/server/connection.c \
+	qnetd/server/decision_file.c \
 	qnetd/server/decisions.c \
 	qnetd/server/enrolment.c \
 	qnetd/server/history.c \

@@ -3,21 +3,15 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/services_report.h"
 #include "common/base/text.h"
 #include "common/os/clock.h"
-#include "common/os/file.h"
-#include "common/os/thread.h"
 
 #define LOCK_FILE EVENT_LOG_DIRECTORY "/events.lock"
-#define PACKET_SIZE 8192
 
 /* The bytes of the lock file. Each comment says which processes lock that byte. */
 enum {
@@ -28,16 +22,20 @@ enum {
 };
 
 struct log {
-    const char *path, *saved_path;
-    off_t full_size;
-    pthread_t saver;
-    /* A socket pair that carries packets of whole lines from [1] to the saver thread at [0]. */
-    int queue[2];
+    const char *path; /* under /run */
+    struct saved_log saved;
 };
 
-static struct log events = {EVENT_LOG, EVENT_LOG_SAVED, 128 * 1024, .queue = {-1, -1}};
-static struct log services = {EVENT_LOG_SERVICES, EVENT_LOG_SAVED_SERVICES, SERVICES_LOG_SIZE,
-                              .queue = {-1, -1}};
+static struct log events = {EVENT_LOG,
+                            {.path = EVENT_LOG_SAVED,
+                             .directory = EVENT_LOG_SAVED_DIRECTORY,
+                             .directory_mode = 0755,
+                             .full_size = 128 * 1024}};
+static struct log services = {EVENT_LOG_SERVICES,
+                              {.path = EVENT_LOG_SAVED_SERVICES,
+                               .directory = EVENT_LOG_SAVED_DIRECTORY,
+                               .directory_mode = 0755,
+                               .full_size = SERVICES_LOG_SIZE}};
 static int lock_fd = -1;
 static enum event_log_role own_role;
 /*
@@ -87,63 +85,6 @@ static struct q_buf start_line(const char *words)
 }
 
 /*
- * Appends to one of the log's files with a single write(), so that the lines of several writers do not mix.
- */
-static void append_to(const struct log *log, const char *path, const void *lines, size_t size)
-{
-    int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
-    char old_path[PATH_MAX];
-    bool is_new;
-
-    if (fd < 0)
-        return;
-    is_new = lseek(fd, 0, SEEK_END) == 0;
-    snprintf(old_path, sizeof(old_path), "%s" EVENT_LOG_OLD, path);
-    if (write(fd, lines, size) > 0 && lseek(fd, 0, SEEK_CUR) > log->full_size)
-        (void)rename(path, old_path);
-    if (path == log->saved_path) {
-        (void)fsync(fd);
-        if (is_new)
-            (void)file_sync_parent(path);
-    }
-    close(fd);
-}
-
-/* Runs the saver thread, which writes the queue to the disk. */
-static void *save(void *context)
-{
-    const struct log *log = context;
-    char packet[PACKET_SIZE];
-    ssize_t size;
-
-    (void)file_make_directory(EVENT_LOG_SAVED_DIRECTORY, 0755);
-    while ((size = recv(log->queue[0], packet, sizeof(packet), 0)) > 0)
-        append_to(log, log->saved_path, packet, (size_t)size);
-    return NULL;
-}
-
-static void start_saving(struct log *log)
-{
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, log->queue) != 0 ||
-        thread_start(&log->saver, save, log))
-        return;
-    close(log->queue[0]);
-    close(log->queue[1]);
-    log->queue[1] = -1;
-}
-
-static void stop_saving(const struct log *log)
-{
-    struct timespec limit;
-
-    if (shutdown(log->queue[1], SHUT_WR) != 0)
-        return;
-    clock_gettime(CLOCK_MONOTONIC, &limit);
-    limit.tv_sec++;
-    (void)pthread_clockjoin_np(log->saver, NULL, CLOCK_MONOTONIC, &limit);
-}
-
-/*
  * Writes whole lines under /run, and queues them for the disk. In the file on disk, each line starts with its
  * newline. So if a power failure truncates a line, the next line is still intact.
  */
@@ -153,12 +94,12 @@ static void append_lines(const struct log *log, const struct q_buf *lines)
     int64_t boot_ms = event_log_boot_ms();
     struct q_buf packet = {0};
 
-    append_to(log, log->path, line, lines->size);
+    saved_log_append_now(log->path, log->saved.full_size, line, lines->size);
     while ((newline = memchr(line, '\n', (size_t)(end - line))) != NULL) {
         text_append(&packet, "\n%" PRId64 " %.*s", boot_ms, (int)(newline - line), line);
         line = newline + 1;
-        if (!packet.failed && (line == end || packet.size > PACKET_SIZE / 2)) {
-            (void)send(log->queue[1], q_buf_bytes(&packet), packet.size, MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (!packet.failed && (line == end || packet.size > SAVED_LOG_PACKET_SIZE / 2)) {
+            (void)saved_log_send(&log->saved, q_buf_bytes(&packet), packet.size);
             q_buf_reset(&packet);
         }
     }
@@ -179,7 +120,7 @@ bool event_log_open(enum event_log_role role)
     if (!open_lock_file())
         return false;
     own_role = role;
-    start_saving(&events);
+    saved_log_start(&events.saved);
     if (!another_holds(lock_fd, BYTE_WRITERS))
         append(start_line("begin"));
     (void)take(BYTE_WRITERS, F_RDLCK);
@@ -191,7 +132,7 @@ void event_log_close(void)
     /* Unlock before testing, so that if two writers exit together, at least one of them logs "end". */
     if (take(BYTE_WRITERS, F_UNLCK) && !another_holds(lock_fd, BYTE_WRITERS))
         append(start_line("end"));
-    stop_saving(&events);
+    saved_log_stop(&events.saved);
 }
 
 void event_log_members(const uint32_t *ids, uint32_t count)
@@ -292,14 +233,14 @@ bool event_log_become_services_writer(enum event_log_role role)
 
 void event_log_services(const struct q_buf *lines)
 {
-    if (services.queue[1] < 0)
-        start_saving(&services);
+    if (!services.saved.is_started)
+        saved_log_start(&services.saved);
     append_lines(&services, lines);
 }
 
 void event_log_close_services(void)
 {
-    stop_saving(&services);
+    saved_log_stop(&services.saved);
 }
 
 bool event_log_has_services_writer(void)

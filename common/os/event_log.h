@@ -41,6 +41,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/fields.h"
+#include "common/os/saved_log.h"
 
 #define EVENT_LOG_DIRECTORY Q_RUNDIR "/quorate"
 #define EVENT_LOG EVENT_LOG_DIRECTORY "/events"
@@ -48,8 +49,7 @@
 #define EVENT_LOG_SAVED_DIRECTORY Q_STATEDIR "/quorate"
 #define EVENT_LOG_SAVED EVENT_LOG_SAVED_DIRECTORY "/events"
 #define EVENT_LOG_SAVED_SERVICES EVENT_LOG_SAVED_DIRECTORY "/service-events"
-/* A full file is renamed with this suffix, which replaces any older file of that name. */
-#define EVENT_LOG_OLD ".old"
+#define EVENT_LOG_OLD SAVED_LOG_OLD
 
 /*
  * Values of WHY in a "vote" line. Only the device logs the last two, since the recorder cannot tell them

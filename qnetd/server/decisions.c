@@ -68,6 +68,15 @@ const struct decision *decisions_after(const struct decisions *decisions, uint64
     return NULL;
 }
 
+const struct decision *decisions_first_earlier(const struct decisions *decisions)
+{
+    const struct decisions *earlier = decisions->earlier;
+    uint64_t total = earlier != NULL ? earlier->newest_seq + decisions->newest_seq : 0;
+
+    return earlier != NULL ? decisions_after(earlier, total > DECISIONS_KEPT ? total - DECISIONS_KEPT : 0)
+                           : NULL;
+}
+
 int64_t decisions_since_ms(const struct decisions *decisions, int64_t started_ms)
 {
     const struct decision *oldest = decisions_after(decisions, 0);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A ring buffer of the latest decisions, numbered from 1 since the daemon started. The server adds to it, and
- * the control socket reads it. It is not saved, because the log already has every decision.
+ * the control socket reads it. decision_file.h saves it for later runs.
  *
  * Nodes that arrive and leave get entries too, because the page of quorate takes its history from here.
  */
@@ -34,6 +34,8 @@ struct decisions {
     uint64_t presence_count;
     /* When the daemon started, in milliseconds since 1970. */
     int64_t started_ms;
+    /* The entries of earlier runs, or NULL. They have their own numbers, so nobody takes them for new. */
+    const struct decisions *earlier;
 };
 
 void decisions_fini(struct decisions *decisions);
@@ -51,6 +53,12 @@ void decisions_add_presence(struct decisions *decisions, int64_t wall_ms, struct
 
 /* Returns the oldest decision that is kept and has a number above `seq`; NULL: none. */
 const struct decision *decisions_after(const struct decisions *decisions, uint64_t seq);
+
+/*
+ * Returns the oldest entry of earlier runs that is among the latest DECISIONS_KEPT of all, or NULL. For the
+ * following ones, call decisions_after() on decisions->earlier.
+ */
+const struct decision *decisions_first_earlier(const struct decisions *decisions);
 
 /* Returns since when no entry has been dropped, in milliseconds since 1970. At first that is `started_ms`. */
 int64_t decisions_since_ms(const struct decisions *decisions, int64_t started_ms);

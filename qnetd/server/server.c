@@ -721,6 +721,8 @@ enum q_err server_init(struct server *server, struct q_failure *why)
         .roster = server->roster,
     };
     actions_init(&server->action_list, sizeof(struct arbiter_action));
+    decision_file_open(&server->decision_file, settings->durable_dir);
+    server->decisions.earlier = &server->decision_file.earlier;
 
     if (connection_table_init(table, &limits) != Q_OK ||
         loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK ||
@@ -745,6 +747,7 @@ void server_tick(struct server *server)
     const struct roster_cluster *absent;
 
     roster_tick(server->roster);
+    decision_file_save(&server->decision_file, &server->decisions);
     while (server->group != NULL && group_can_ask_owner(server->group) &&
            (absent = roster_next_to_ask(server->roster)) != NULL)
         group_ask_owner(server->group, absent->name);
@@ -788,6 +791,7 @@ void server_fini(struct server *server)
         close(server->listener_fd);
     server_actions_fini(&server->actions);
     actions_fini(&server->action_list);
+    decision_file_close(&server->decision_file, &server->decisions);
     decisions_fini(&server->decisions);
     history_fini(&server->history);
 }

@@ -30,6 +30,7 @@
 #include "qnetd/logic/arbiter.h"
 #include "qnetd/server/actions.h"
 #include "qnetd/server/connection.h"
+#include "qnetd/server/decision_file.h"
 #include "qnetd/server/decisions.h"
 #include "qnetd/server/enrolment.h"
 #include "qnetd/server/history.h"
@@ -71,6 +72,7 @@ struct server {
     bool timer_postponed; /* deadlines wait while we read what arrived during a stall */
     struct note_log note_log;
     struct decisions decisions;
+    struct decision_file decision_file;
     struct history history;
     struct refusals refusals;
     struct wire_message message; /* the message being handled; too large for the stack */

@@ -45,7 +45,7 @@ static uint64_t *find_number(struct filter *filter, const struct control_request
 
 static struct filter read_filter(const struct control_request *request)
 {
-    struct filter filter = {.limit = UINT64_MAX};
+    struct filter filter = {.limit = UINT64_MAX, .since = STATUS_ALL_RUNS};
     size_t i = 1;
 
     while (i < request->word_count) {

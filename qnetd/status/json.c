@@ -636,26 +636,38 @@ static bool is_wanted(const struct decision *decision, struct wire_bytes cluster
             memcmp(decision->cluster_name.data, cluster_name.data, cluster_name.size) == 0);
 }
 
+static json_t *decision_value(const struct decision *decision, uint64_t seq)
+{
+    json_t *object = json_object();
+
+    q_json_set_integer(&object, "seq", seq);
+    q_json_set(&object, "time", q_json_time(decision->wall_ms));
+    q_json_set(&object, "cluster", name_value(decision->cluster_name));
+    q_json_set(&object, "cause", text_value(decision->cause));
+    q_json_set(&object, "text", text_value(decision->text));
+    return object;
+}
+
 void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t since,
                            struct q_buf *out)
 {
-    const struct decision *decision = decisions_after(source->decisions, since);
+    const struct decisions *decisions = source->decisions;
+    const struct decision *earlier = since == STATUS_ALL_RUNS ? decisions_first_earlier(decisions) : NULL;
+    const struct decision *decision = decisions_after(decisions, since == STATUS_ALL_RUNS ? 0 : since);
+    int64_t since_ms =
+        earlier != NULL ? earlier->wall_ms : decisions_since_ms(decisions, source->started_wall_ms);
     json_t *root = new_root(source), *array = json_array();
 
-    for (; decision != NULL; decision = decisions_after(source->decisions, decision->seq)) {
-        if (is_wanted(decision, cluster_name)) {
-            json_t *object = json_object();
-
-            q_json_set_integer(&object, "seq", decision->seq);
-            q_json_set(&object, "time", q_json_time(decision->wall_ms));
-            q_json_set(&object, "cluster", name_value(decision->cluster_name));
-            q_json_set(&object, "cause", text_value(decision->cause));
-            q_json_set(&object, "text", text_value(decision->text));
-            q_json_append(&array, object);
-        }
+    for (; earlier != NULL; earlier = decisions_after(decisions->earlier, earlier->seq)) {
+        if (is_wanted(earlier, cluster_name))
+            q_json_append(&array, decision_value(earlier, 0));
     }
-    q_json_set_integer(&root, "newest", source->decisions->newest_seq);
-    q_json_set(&root, "since", q_json_time(decisions_since_ms(source->decisions, source->started_wall_ms)));
+    for (; decision != NULL; decision = decisions_after(decisions, decision->seq)) {
+        if (is_wanted(decision, cluster_name))
+            q_json_append(&array, decision_value(decision, decision->seq));
+    }
+    q_json_set_integer(&root, "newest", decisions->newest_seq);
+    q_json_set(&root, "since", q_json_time(since_ms));
     q_json_set(&root, "decisions", array);
     q_json_write(root, JSON_COMPACT, out);
 }

@@ -69,7 +69,11 @@ void status_overview_json(const struct status_source *source, uint64_t offset, u
 void status_roster_json(const struct status_source *source, struct wire_bytes cluster_name,
                         struct q_buf *out);
 
-/* Appends the decisions whose numbers are above `since`. */
+/*
+ * Appends this run's decisions whose numbers are above `since`. STATUS_ALL_RUNS asks for all, beginning with
+ * those of earlier runs, which get the number 0.
+ */
+#define STATUS_ALL_RUNS UINT64_MAX
 void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t since,
                            struct q_buf *out);
 

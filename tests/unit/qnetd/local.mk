@@ -4,6 +4,7 @@
 qnetd_tests = \
 	tests/unit/qnetd/test_arbiter_samples \
 	tests/unit/qnetd/test_connection_table \
+	tests/unit/qnetd/test_decision_file \
 	tests/unit/qnetd/test_defects \
 	tests/unit/qnetd/test_delivery \
 	tests/unit/qnetd/test_enrolment \
@@ -38,6 +39,7 @@ SPLIT = tests/unit/qnetd/split.c
 ARBITER_DRIVER = tests/unit/qnetd/arbiter_driver.c
 tests_unit_qnetd_test_arbiter_samples_CPPFLAGS = $(SAMPLES_FLAGS)
 tests_unit_qnetd_test_defects_SOURCES = tests/unit/qnetd/test_defects.c $(ARBITER_DRIVER)
+tests_unit_qnetd_test_decision_file_SOURCES = tests/unit/qnetd/test_decision_file.c tests/unit/support/certs.c
 tests_unit_qnetd_test_delivery_SOURCES = tests/unit/qnetd/test_delivery.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_extended_SOURCES = tests/unit/qnetd/test_extended.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_ffsplit_SOURCES = tests/unit/qnetd/test_ffsplit.c $(SPLIT)

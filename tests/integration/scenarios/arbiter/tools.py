@@ -178,6 +178,13 @@ def test_json_and_decisions__tool_shows_votes_and_their_reasons(lab):
     assert status["tls"]["certificate"]["days_left"] > 30000, "expiry of the certificate"
     quorate(arbiter, "log", says=["because it has the highest node ID"])
 
+    before = quorate(arbiter, "log").out
+    arbiter.stop()
+    arbiter.start()
+    assert quorate(arbiter, "log").out.startswith(before), "the log survives a restart"
+    news = json.loads(arbiter.ask(b"decisions since 0 json\n").partition(b"\n")[2])["decisions"]
+    assert all(one["seq"] > 0 for one in news), "the page and the hooks do not get the old entries again"
+
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_device_tool_against_arbiter__shows_the_device_as_connected(lab):
