@@ -136,10 +136,10 @@ void status_review_clusters(const struct status_source *source)
     }
     CONDITION_UPDATE(
         copied != NULL, CONDITION_DUPLICATE_NODE, LOG_CRIT,
-        "Two machines claim to be node %u of cluster \"%s\": %s is connected, and %s is being refused. "
+        "Two machines claim to be node %u of cluster \"%s\": %s %s connected, and %s is being refused. "
         "Either may be the real node. Switch off the one that is a copy",
         copied->duplicate.node_id, copied->label, copied->duplicate.connected_host,
-        copied->duplicate.refused_host);
+        copied->duplicate.has_left ? "was" : "is", copied->duplicate.refused_host);
     CONDITION_UPDATE(
         namesake != NULL, CONDITION_NAME_TAKEN, LOG_WARNING,
         "A second cluster named %s is being refused. Rename one of them, and enrol its nodes again",
