@@ -98,6 +98,7 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
     message->u.vote.ring_id = member->reported.ring;
     explanation_add_verdict(cluster, member, message);
     extended_add_to(a, cluster, member, message);
+    incumbent_on_verdict(session->cluster, member);
     arrival_on_verdict(member, vote);
     member->vote.verdict = vote;
     member->vote.ring = member->reported.ring;

@@ -100,13 +100,15 @@ void arrival_add_member(struct view_partition *partition, const struct cluster *
                         const struct member *member, uint64_t now_ms)
 {
     bool is_new = now_ms < member->new_until_ms;
-    bool defers = (is_new && member->claim == WIRE_CLAIM_NONE) || is_silent(member, now_ms);
+    /* The vote has moved on from a former ring. That ring may be about to merge with the holder's. */
+    bool has_claim = member->claim != WIRE_CLAIM_NONE && !partition->had_vote;
+    bool defers = (is_new && !has_claim) || is_silent(member, now_ms);
 
     if (partition->reporting == 0) {
         partition->held = node_set_equal(&partition->members, &cluster->granted.nodes);
         partition->defers = !partition->held;
     }
-    partition->held = partition->held || member->claim != WIRE_CLAIM_NONE;
+    partition->held = partition->held || has_claim;
     partition->defers = partition->defers && defers;
     if ((is_new && member->claim == WIRE_CLAIM_SOLE_HOLDER) || awaits_partner(cluster, member, now_ms))
         partition->resumes = true;

@@ -32,24 +32,28 @@ void incumbent_expect_quorum(struct member *member, uint64_t now_ms)
 }
 
 /*
- * Returns until when the member counts as working, unless it says more. The result may be in the past.
- *
- * A member that has been refused has given up the vote, even if no other partition has got it yet. Otherwise
- * the vote would return to it as soon as its reason for losing had been forgotten.
- *
  * A member that has been silent for 2.25 heartbeat intervals has stopped casting the vote (lease.h). Normally
  * it has been disconnected by then. But if dead peer detection is off, a dead node's connection stays open,
  * and would keep the vote from the other nodes for ever.
  */
+static uint64_t alive_until_ms(const struct member *member)
+{
+    return member->heard_ms + (uint64_t)member->heartbeat_ms * 9 / 4;
+}
+
+/*
+ * Returns until when a holder counts as working, unless it says more. The result may be in the past.
+ *
+ * A member that has been refused has given up the vote, even if no other partition has got it yet. Otherwise
+ * the vote would return to it as soon as its reason for losing had been forgotten.
+ */
 static uint64_t works_until_ms(const struct member *member)
 {
-    uint64_t until_ms = member->heard_ms + (uint64_t)member->heartbeat_ms * 9 / 4;
-
     if (member_has_verdict(member, WIRE_VOTE_NACK))
         return 0;
     if (member_has_verdict(member, WIRE_VOTE_ACK) && member_lacks_quorum(member))
-        return MIN(until_ms, member->vote.quorum_due_ms);
-    return until_ms;
+        return MIN(alive_until_ms(member), member->vote.quorum_due_ms);
+    return alive_until_ms(member);
 }
 
 static bool works(const struct member *member, uint64_t now_ms)
@@ -72,6 +76,12 @@ static bool is_in_former_ring(const struct cluster *cluster, const struct member
     if (former->ring_seq == 0)
         return member->claim != WIRE_CLAIM_NONE;
     return member->reported.ring.seq == former->ring_seq;
+}
+
+void incumbent_on_verdict(struct cluster *cluster, const struct member *member)
+{
+    if (is_in_former_ring(cluster, member))
+        cluster->former.ring_seq = member->reported.ring.seq;
 }
 
 void incumbent_on_restore(struct cluster *cluster)
@@ -107,18 +117,25 @@ void incumbent_on_grant(struct cluster *cluster)
 
 /*
  * After a reboot, the arbiter does not know who got the vote last, and goes by the record of current nodes.
- * Two nodes need none of this. Neither side is larger, and the later criteria already prefer the node that
- * ran last.
+ * Nodes without certificates have no record, so there it goes by their claims. Two nodes need none of this.
+ * Neither side is larger, and the later criteria already prefer the node that ran last.
+ *
+ * The former ring has been refused, but that does not show that it cannot use the vote.
  */
 void incumbent_add_member(struct view_partition *partition, const struct cluster *cluster,
                           const struct member *member, uint32_t node_count, uint64_t now_ms)
 {
+    bool is_former = is_in_former_ring(cluster, member);
+
     if (cluster->granted.nodes.count > 0)
         partition->has_vote = partition->incumbent;
-    else
+    else if (member->tls_cert_verified)
         partition->has_vote = node_count > 2 && !partition->stale;
-    partition->had_vote = partition->had_vote || is_in_former_ring(cluster, member);
-    partition->works = partition->works || works(member, now_ms);
+    else if (node_count > 2 && member->claim != WIRE_CLAIM_NONE)
+        partition->has_vote = true;
+    partition->had_vote = partition->had_vote || is_former;
+    if (is_former ? now_ms < alive_until_ms(member) : works(member, now_ms))
+        partition->works = true;
 }
 
 uint64_t incumbent_deadline_ms(const struct cluster *cluster, uint64_t now_ms)

@@ -11,6 +11,9 @@
 /* Starts the time within which the member must report quorum. Call it at an ACK, and at a loss of quorum. */
 void incumbent_expect_quorum(struct member *member, uint64_t now_ms);
 
+/* Remembers the ring, if only the member's claim identifies it. Call it before a verdict ends that claim. */
+void incumbent_on_verdict(struct cluster *cluster, const struct member *member);
+
 /* Rebuilds from the restored record which ring has lost the vote to a smaller one. */
 void incumbent_on_restore(struct cluster *cluster);
 

@@ -177,6 +177,20 @@ def test_lms_all_lose_the_arbiter__majority_gets_the_vote_back(lab):
     _check_vote_returns(cluster)
 
 
+@pytest.mark.mixes(*ANY_NODES)
+def test_lms_all_links_return__holder_keeps_quorum_until_the_rings_merge(lab):
+    """The former holders reach the arbiter a moment before they reach n3."""
+    cluster = _refuse_n3(lab)
+    cluster.block_arbiter(1, 2)
+    cluster.wait_quorate([3], not_quorate=[1, 2])
+    start = now_ns()
+    cluster.heal_arbiter(1, 2)
+    wait_for("n1 and n2 to connect", lambda: lab.the_arbiter.tool("-l").out.count("Node ID") == 3, QUORATE_S)
+    cluster.heal()
+    cluster.wait_all()
+    cluster.check_quorate_since([3], start)
+
+
 @pytest.mark.mixes(*ANY_CORE)
 def test_lms_arbiter_line_goes_dark__stale_majority_gets_no_vote(lab):
     """The holder's connection times out first. The others are silent too, and must not become current."""
