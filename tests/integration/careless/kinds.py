@@ -180,7 +180,7 @@ KINDS = {
     "ca_owned_by_root": Kind(ARBITER, "chown -R root:root qnetd", _RESTART_ARBITER),
     "ca_parent_closed": Kind(ARBITER, "chmod 700 ."),
     "revocations_damaged": Kind(ARBITER, "echo nonsense >qnetd/nssdb/revoked", _RESTART_ARBITER),
-    "node_revoked": Kind(ARBITER, "quorate revoke --force alpha n2"),
+    "node_revoked": Kind(ARBITER, "quorate revoke --force alpha n2", undo="systemctl stop corosync-qnetd"),
     "arbiter_renewed": Kind(ARBITER, "corosync-qnetd-certutil --renew"),
     # options and units
     "arbiter_port": _options("corosync-qnetd", "-p 5404"),

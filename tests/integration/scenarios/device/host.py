@@ -6,6 +6,7 @@ import signal
 
 import pytest
 
+from lab import hold
 from lab.our_device import check_no_overlap, helper, leases_ended, our_cluster, split, wait_cast
 from lab.serve import Serve
 from lab.wait import now_ns, pause_ms, wait_for
@@ -132,10 +133,10 @@ def test_device_fork_fails_in_stall__old_voter_goes_on(lab):
 @pytest.mark.parametrize(
     "fate, is_split_first, nodes",
     [
-        pytest.param("SIGSTOP", True, 2, marks=pytest.mark.ci),
-        ("SIGSTOP", False, 2),
-        ("SIGKILL", True, 2),
-        ("SIGSTOP", True, 4),
+        pytest.param("hangs", True, 2, marks=pytest.mark.ci),
+        ("hangs", False, 2),
+        ("dies", True, 2),
+        ("hangs", True, 4),
     ],
 )
 def test_device_fork_fails_without_voter__vote_does_not_outlive_the_lease(lab, fate, is_split_first, nodes):
@@ -147,10 +148,15 @@ def test_device_fork_fails_without_voter__vote_does_not_outlive_the_lease(lab, f
     cluster.partition(holders, rivals)
     if is_split_first:
         cluster.wait_quorate(holders, not_quorate=rivals)
-    os.kill(helper(node, "qdevice-voter"), signal.Signals[fate])
+    voter = helper(node, "qdevice-voter")
+    if fate == "hangs":
+        hold.hold(voter)
+    else:
+        os.kill(voter, signal.SIGKILL)
     cluster.block_arbiter(*holders)
     cluster.wait_quorate(rivals, not_quorate=holders)
     check_no_overlap(lab)
+    hold.release(voter)
     assert node.device.wait(20) == 1
 
 
