@@ -140,4 +140,5 @@ def of_decision(entry):
 def of_message(message):
     """Leaves out the titles of earlier messages, which this one repeats."""
     text = re.sub(r"(Still open|Resolved|No longer reported):.*", "", f"{message['title']}.\n{message['message']}")
-    return _of_text(_time(message["time"]), min(_hosts(message["host"])), "message", text)
+    latest = _time(message["time"]) + 0.999  # the time has only whole seconds
+    return _of_text(latest, min(_hosts(message["host"])), "message", text)

@@ -129,12 +129,19 @@ def _own_network(record, claim):
     return any(world.parted.get((claim.host, ARBITER)) != "stop" for world in record.worlds_of(claim))
 
 
+def _casts_vote(look, nodes):
+    lacking, casting = nodes - look.casting, nodes & look.casting
+    if lacking and casting and lacking <= look.world.lineless & look.world.reached_by(min(casting)):
+        return "names the whole winning side, although a node of it has lost the arbiter"
+    return not lacking
+
+
 def _has_vote(record, claim):
     start, end = record.span(claim)
     if not claim.hosts:
         return None
     if claim.source == "status":
-        return claim.hosts <= record.look_at(claim.time).casting
+        return _casts_vote(record.look_at(claim.time), claim.hosts)
     nodes = claim.hosts
     if claim.source == "early status":
         start = claim.time - _IN_FLIGHT_S
