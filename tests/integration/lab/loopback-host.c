@@ -107,6 +107,7 @@ FORWARD(int, lstat, (const char *path, struct stat *st), MAPPED(path), st)
 FORWARD(int, mkdir, (const char *path, mode_t mode), MAPPED(path), mode)
 FORWARD(int, mkdirat, (int at, const char *path, mode_t mode), at, MAPPED(path), mode)
 FORWARD(DIR *, opendir, (const char *path), MAPPED(path))
+FORWARD(ssize_t, readlink, (const char *path, char *target, size_t size), MAPPED(path), target, size)
 FORWARD(char *, realpath, (const char *path, char *resolved), MAPPED(path), resolved)
 FORWARD(int, rename, (const char *from, const char *to), MAPPED(from), MAPPED(to))
 FORWARD(int, renameat, (int from_at, const char *from, int to_at, const char *to),

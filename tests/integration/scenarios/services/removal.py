@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Removes a node from a cluster with Pacemaker, as in docs/howto/nodes.md."""
 
+import pytest
+
 from lab import admin, doctor, pacemaker
 from lab.admin import Site
 from lab.pacemaker import FENCE_DEVICE, PLAIN, Pacemaker, tool
@@ -13,6 +15,7 @@ def _forgets(node, name):
     return f" {name} " not in tool(node, "crm_node", "-l")
 
 
+@pytest.mark.ci
 def test_services_remove_node__doctor_names_it_until_pacemaker_has_forgotten_it(lab):
     """After the recipe, db starts again after a full stop, although fencing is on and n3 could not be fenced."""
     site = Site(lab, nodes=3)
