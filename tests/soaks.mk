@@ -87,7 +87,7 @@ soak-recovery: test-build ## a service under Pacemaker through power losses and 
 	@.ci/packages daemons
 	@$(SCRIPT_ENV) tests/bench/recovery.py
 
-soak-database: test-build ## the rows that PostgreSQL and Redis lose in 30 cases, beside upstream (ROWS=...): an hour
+soak-database: test-build ## the rows that PostgreSQL and Redis lose in 31 cases, beside upstream (ROWS=...): an hour
 	@.ci/packages database
 	@$(SCRIPT_ENV) tests/bench/database.py $(if $(ROWS),--only $(ROWS))
 
