@@ -197,6 +197,7 @@ TEST(message_text_shows_every_field)
                   true,
                   false,
                   false,
+                  false,
                   false},
         .supported_messages = all,
         .supported_options = all,
