@@ -346,7 +346,8 @@ static void weigh(struct agent_device *device, uint64_t now_ms)
 {
     uint32_t value = device_random(device->node, 10);
     bool is_promoted = device->node->world->stale_waits && value >= 7;
-    struct agent_event event = {.type = AGENT_EV_WEIGHT, .u.measured = {{value > 0, value / 2}, is_promoted}};
+    struct agent_event event = {.type = AGENT_EV_WEIGHT,
+                                .u.measured = {.weight = {value > 0, value / 2}, .is_promoted = is_promoted}};
 
     if (value > 0) {
         event.u.measured.data =

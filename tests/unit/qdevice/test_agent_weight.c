@@ -22,7 +22,8 @@ static const char *measure_role(int value, bool is_promoted)
     struct wire_weight weight = {value != UNKNOWN, value != UNKNOWN ? (uint64_t)value : 0};
 
     return agent_driver_step(
-        &d, &(struct agent_event){.type = AGENT_EV_WEIGHT, .u.measured = {weight, is_promoted}});
+        &d, &(struct agent_event){.type = AGENT_EV_WEIGHT,
+                                  .u.measured = {.weight = weight, .is_promoted = is_promoted}});
 }
 
 static const char *measure(int value)
