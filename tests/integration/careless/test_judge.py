@@ -169,5 +169,5 @@ def test_two_alerts_of_one_priority_for_one_step_are_a_flood():
 
 
 def test_an_excuse_must_be_rare():
-    assert truth.too_common({"rare": 2}, days=18) == []
+    assert truth.too_common({"rare": 2, "a fault that nothing has shown": 7}, days=14) == []
     assert len(truth.too_common({"rare": 2, "common": 12}, days=18)) == 1

@@ -16,7 +16,7 @@ _EVENING_S = judge.CALM_S + 30
 _FAILOVER_S = 240
 """Enough for slow fencing, and for a slow stop, start and promotion."""
 _EXCUSED_DAYS_BY_CHANCE = 3
-_DAYS_PER_EXCUSE = 4
+_HIDDEN_FAULT = "a fault that nothing has shown"
 
 
 def _play(day, chance):
@@ -121,7 +121,7 @@ def _remove_hidden_faults(day):
     for node in day.nodes:
         for path in node.host.path("lib", "faults").iterdir():
             if path.name not in shown[node] and not (path.stem == "fence" and has_fencing_failed):
-                day.record.excuses["a fault that nothing has shown"] = 1
+                day.record.excuses[_HIDDEN_FAULT] = 1
                 path.unlink()
 
 
@@ -191,11 +191,16 @@ def run(lab, programs, seed):
     return words, set(record.excuses)
 
 
+def _excuse_limit(name, days):
+    """About every second day plants a fault in an action that then never runs, and which nobody can know of."""
+    share = 2 / 3 if name == _HIDDEN_FAULT else 1 / 4
+    return _EXCUSED_DAYS_BY_CHANCE + int(days * share)
+
+
 def too_common(excuses, days):
     """Names the excuses that were made on too many of the days. `excuses` counts the days for each."""
-    limit = _EXCUSED_DAYS_BY_CHANCE + days // _DAYS_PER_EXCUSE
     return [
-        f'"{name}" was excused on {count} days; the limit is {limit}'
+        f'"{name}" was excused on {count} days; the limit is {_excuse_limit(name, days)}'
         for name, count in excuses.items()
-        if count > limit
+        if count > _excuse_limit(name, days)
     ]
