@@ -40,7 +40,8 @@ def arbiter(settings=""):
 
 
 def etcdctl(*words):
-    return run("etcdctl", f"--endpoints={URL}", *words)
+    """A login hashes the password. On a busy machine, that can take longer than the default of 2 s."""
+    return run("etcdctl", f"--endpoints={URL}", "--dial-timeout=30s", "--command-timeout=30s", *words)
 
 
 def wait_for_writes(*login):
