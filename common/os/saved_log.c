@@ -73,9 +73,10 @@ void saved_log_stop(struct saved_log *log)
     if (!log->is_started || shutdown(log->queue[1], SHUT_WR) != 0)
         return;
     log->is_started = false;
-    clock_gettime(CLOCK_MONOTONIC, &limit);
+    /* Not pthread_clockjoin_np(), which ThreadSanitizer does not recognise as a join. */
+    clock_gettime(CLOCK_REALTIME, &limit);
     limit.tv_sec++;
-    if (pthread_clockjoin_np(log->saver, NULL, CLOCK_MONOTONIC, &limit) != 0)
+    if (pthread_timedjoin_np(log->saver, NULL, &limit) != 0)
         return;
     close(log->queue[0]);
     close(log->queue[1]);
