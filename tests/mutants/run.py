@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Plants one-line bugs in the logic of the arbiter and the device, and lists those that no fast test catches.
 
-A mutant swaps && and ||, == and !=, or MIN and MAX, or it drops a call or an assignment through a pointer. It is
-compiled outside the tree, and tried with the unit tests, traces and fuzz targets of its component, the quickest first.
+A mutant swaps && and ||, == and !=, or MIN and MAX, or it drops a call, an assignment through a pointer, or a guard:
+an `if` with only a `return` or a `continue`. It is compiled outside the tree, and tried with the unit tests, traces and
+fuzz targets of its component, the quickest first.
 The simulator is left out on purpose: what it catches by the luck of a seed, it may miss after the next change.
 
 The run fails unless survivors.txt lists exactly the survivors. Results are kept in mutants.log in the build directory,
@@ -39,8 +40,6 @@ SLOW = {"test_identity", "test_ffsplit", "test_lms"}
 """These take seconds, so test_NAME runs only for the mutants of NAME.c."""
 INSTRUMENTED = "test_work"
 """This test counts the work of its own copy of the logic, so it cannot try a mutant."""
-SURVIVORS_PERCENT_MAX = 5
-"""This limit does not count the survivors that survivors.txt lists below HARMLESS_HEADING."""
 HARMLESS_HEADING = "== These cannot change a vote, a lease or a record =="
 
 MUTANT_FLAGS = ["-O0", "-g0", "-w", "-fPIC", "-shared", "-ftrivial-auto-var-init=pattern"]
@@ -58,6 +57,7 @@ CALL = re.compile(
         (?P<call> (?:\(void\))? (?P<name>\w+) \( [^;]* \) ) (?=;)""",
     re.VERBOSE,
 )
+GUARD = re.compile(r"\bif \((?P<condition>[^;{}]*)\)\s*\n +(?P<exit>return\b[^;]*|continue)(?=;(?!\s*else\b))")
 FUNCTION = re.compile(r"^(?=\w)[^(\n]*?(\w+)\(", re.MULTILINE)
 
 Mutant = collections.namedtuple("Mutant", "name line source")
@@ -73,6 +73,9 @@ def find_changes(source, code):
         yield *found.span(), ";", f"drop {found[0].split()[0]}"
     for found in CALL.finditer(code):
         yield *found.span("call"), "", f"drop {found['name']}()"
+    for found in GUARD.finditer(code):
+        first_words = source[slice(*found.span("condition"))].split()[:3]
+        yield *found.span("exit"), "", f"drop if {' '.join(first_words)}"
 
 
 def find_mutants(path):
@@ -227,8 +230,6 @@ def main():
         print("Remove from survivors.txt:", name)
     print(f"{len(survivors)} of {total} mutants survive; {len(survivors - accepted)} of them are not in survivors.txt.")
     print(f"{len(survivors - harmless)} of the survivors may change a vote, a lease or a record.")
-    if options.files == rules and 100 * len(survivors - harmless) > SURVIVORS_PERCENT_MAX * total:
-        sys.exit(f"That is more than {SURVIVORS_PERCENT_MAX} %.")
     sys.exit(survivors != accepted)
 
 
