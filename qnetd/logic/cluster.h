@@ -106,10 +106,6 @@ struct member_vote {
     uint32_t available_s;
     /* A hash of the service weights that the device was last sent. */
     uint64_t weights_digest;
-    /* The nodes had different node lists when the newest VOTE_INFO was sent. */
-    bool knows_of_dispute;
-    /* Several partitions were reporting when the newest verdict was sent. */
-    bool knows_of_split;
     /* A hash of the explanation that the device was last given (explanation.c). */
     uint64_t explanation;
     /* A hash of what the device was last told about the other nodes (presence.c). */

@@ -105,8 +105,6 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
     member->vote.latest = vote;
     member->vote.is_due = false;
     member->vote.wait_digest = wait_digest(cluster);
-    member->vote.knows_of_dispute = cluster->config_disputed;
-    member->vote.knows_of_split = cluster->is_split;
     member->vote.unconfirmed = true;
     member->vote.withdrawing = member->vote.withdrawing && vote == WIRE_VOTE_NACK;
     member->vote.sent_ms = a->now_ms;
@@ -154,19 +152,6 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
 }
 
 /*
- * Returns whether a holder's ACK should be sent again. That is needed when its extended lease changes. Our
- * device also gets the new reason for its status when a rival comes or goes, or when the node lists begin or
- * cease to differ.
- */
-static bool needs_update(const struct cluster *cluster, const struct member *member)
-{
-    bool has_old_reason = member->vote.knows_of_dispute != cluster->config_disputed ||
-                          member->vote.knows_of_split != cluster->is_split;
-
-    return member->vote.extended_s != extended_offer_s(member) || (member->is_our_device && has_old_reason);
-}
-
-/*
  * Updates the extended leases, the agreement, both records and the timer after a change to a cluster. The
  * order matters in these places:
  *
@@ -179,8 +164,10 @@ static bool needs_update(const struct cluster *cluster, const struct member *mem
 static void conclude(struct arbiter *a, struct cluster *cluster)
 {
     extended_plan(a, cluster);
+    /* A holder learns of a change to its extended lease through another ACK. */
     for (struct member *m = cluster->members; m != NULL && cluster->phase == CLUSTER_SETTLED; m = m->next)
-        if (member_is_winner(cluster, m) && member_has_verdict(m, WIRE_VOTE_ACK) && needs_update(cluster, m))
+        if (member_is_winner(cluster, m) && member_has_verdict(m, WIRE_VOTE_ACK) &&
+            m->vote.extended_s != extended_offer_s(m))
             send_verdict(a, cluster, m, WIRE_VOTE_ACK);
     agreement_negotiate(a, cluster);
     stale_follow_winner(a, cluster);
