@@ -41,6 +41,11 @@ bool wire_tie_breaker_equal(struct wire_tie_breaker a, struct wire_tie_breaker b
     return a.mode == b.mode && (a.mode != WIRE_TIE_BREAKER_NODE_ID || a.node_id == b.node_id);
 }
 
+bool wire_is_our_init(const struct wire_message *init)
+{
+    return (init->present & WIRE_HAS_OUR_INIT) == WIRE_HAS_OUR_INIT;
+}
+
 bool wire_type_is_known(uint32_t type)
 {
     return type < WIRE_TYPE_COUNT;

@@ -163,6 +163,8 @@ enum wire_tlv {
 #define WIRE_HAS_WEIGHT (UINT64_C(1) << 34)
 #define WIRE_HAS_WEIGHTS (UINT64_C(1) << 35)
 #define WIRE_HAS_ENDED (UINT64_C(1) << 36)
+/* What our device adds to every INIT. */
+#define WIRE_HAS_OUR_INIT (WIRE_HAS_LEASE | WIRE_HAS_INSTANCE | WIRE_HAS_DEVICE_STATE)
 #define WIRE_HAS_OFF (UINT64_C(1) << 37)
 
 enum wire_tls_supported { WIRE_TLS_UNSUPPORTED = 0, WIRE_TLS_SUPPORTED = 1, WIRE_TLS_REQUIRED = 2 };
@@ -475,6 +477,8 @@ bool wire_numbers_have(const struct wire_numbers *numbers, uint64_t value); /* t
  * Only in those clusters does the arbiter's vote always decide between two exact halves.
  */
 bool wire_has_halves(enum wire_algorithm algorithm, uint32_t node_count);
+/* Returns whether this INIT comes from our device. Any other client is treated like upstream's. */
+bool wire_is_our_init(const struct wire_message *init);
 bool wire_type_is_known(uint32_t type);
 bool wire_type_is_server_only(enum wire_type type); /* types only an arbiter sends */
 

@@ -14,9 +14,9 @@
 
 /* What tells two machines with the same node ID apart. */
 struct machine {
-    char host[64];     /* the printable address, without the port */
-    bool has_instance; /* only our device identifies its process */
-    uint64_t instance;
+    char host[64]; /* the printable address, without the port */
+    bool is_our_device;
+    uint64_t instance; /* only our device identifies its process */
 };
 
 struct claimant {

@@ -136,7 +136,7 @@ uint64_t member_confirmation_deadline_ms(const struct member *member)
 
 bool member_has_stored(const struct member *member, uint64_t id)
 {
-    return member->conn != 0 && member->has_state && id != 0 && member->state.stored.id == id;
+    return member->conn != 0 && member->is_our_device && id != 0 && member->state.stored.id == id;
 }
 
 bool member_has_agreement(const struct cluster *cluster, const struct member *member)

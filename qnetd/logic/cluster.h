@@ -163,17 +163,13 @@ struct member {
     uint32_t heartbeat_ms; /* the present heartbeat interval */
     /* The longest heartbeat interval on this connection. The lease of upstream's device follows from it. */
     uint32_t heartbeat_ms_longest;
-    /* The client has stated its `lease` in INIT, which only our device does. */
+    /* Only our device states a lease, identifies its process across reconnections, and reports its state. */
     bool is_our_device;
     struct wire_lease lease;
-    /* INIT had an `instance`, which identifies the device's process across reconnections. */
-    bool has_instance;
     uint64_t instance;
+    struct wire_device_state state;
     uint64_t heard_ms; /* when the last complete message arrived */
     uint64_t joined_ms;
-    /* The client is our device and reports its `state`, so it supports extended leases. */
-    bool has_state;
-    struct wire_device_state state;
     /* When the device began to report that heuristics delay its next report (state.heuristics_ms). */
     uint64_t heuristics_since_ms;
     /* The device's hold on the vote. It comes from INIT, and each verdict updates it. */

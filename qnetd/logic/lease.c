@@ -79,10 +79,10 @@ uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbite
     uint32_t heartbeat_ms = member->heartbeat_ms_longest;
     uint32_t upstream;
 
-    if (member->is_our_device && heartbeat_ms < LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS)
-        heartbeat_ms = LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS;
-    if (member->has_state && upstream_heartbeat_ms(member, settings) > heartbeat_ms)
-        heartbeat_ms = upstream_heartbeat_ms(member, settings);
+    if (member->is_our_device) {
+        heartbeat_ms = MAX(heartbeat_ms, LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS);
+        heartbeat_ms = MAX(heartbeat_ms, upstream_heartbeat_ms(member, settings));
+    }
     upstream = upstream_bound_ms(heartbeat_ms, settings);
     return MAX(own, upstream);
 }

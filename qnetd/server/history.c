@@ -75,9 +75,8 @@ static void put_join(struct q_buf *out, const struct member *member)
     text_append(out, "n%" PRIu32 ": joins H=%" PRIu32, member->node_id, member->heartbeat_ms);
     put_ring(out, " ring=", member->reported.ring);
     if (member->is_our_device)
-        text_append(out, " lease=%" PRIu32 "/%" PRIu32, member->lease.lease_ms, member->lease.hold_ms);
-    if (member->has_instance)
-        text_append(out, " instance=%" PRIx64, member->instance);
+        text_append(out, " lease=%" PRIu32 "/%" PRIu32 " instance=%" PRIx64, member->lease.lease_ms,
+                    member->lease.hold_ms, member->instance);
     text_append(out, "\n");
 }
 

@@ -58,7 +58,7 @@ static const char *why_no_extended_lease(const struct status_source *source, con
         return "the arbiter runs with vote_lease=upstream";
     if (!wire_has_halves(cluster->algorithm, member->reported.config.count))
         return "it requires two nodes, or ffsplit with an even number";
-    if (!member->has_state)
+    if (!member->is_our_device)
         return "a node runs the upstream device";
     if (!member->tls_cert_verified)
         return "a node has no certificate";

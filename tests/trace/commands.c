@@ -30,10 +30,10 @@ static bool run_cluster(struct world *world, struct script_line *line)
         if (!read_init_word(line->words[i], &cluster->init, &cluster->present)) {
             return false;
         }
-    }
-    if ((cluster->present & WIRE_HAS_DEVICE_STATE) != 0) {
-        world->has_our_devices = true;
-        world->settings.tls = WIRE_TLS_REQUIRED;
+        if (strcmp(line->words[i], "ours") == 0) {
+            world->has_our_devices = true;
+            world->settings.tls = WIRE_TLS_REQUIRED;
+        }
     }
     return read_algorithm(line->words[2], &cluster->init.algorithm) &&
            read_tie_breaker(line->words[3], &cluster->init.tie_breaker);

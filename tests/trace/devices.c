@@ -109,7 +109,7 @@ static bool read_state_word(const char *word, struct wire_device_state *state)
 /* Gives an INIT the defaults of Quorate's device, except for a shorter extended lease. */
 static void be_ours(struct wire_init *init, uint64_t *present)
 {
-    *present |= WIRE_HAS_LEASE | WIRE_HAS_DEVICE_STATE;
+    *present |= WIRE_HAS_OUR_INIT;
     init->heartbeat_ms = 4000;
     init->lease = (struct wire_lease){5500, 200};
     init->state = (struct wire_device_state){.setting_s = 30, .device_timeout_ms = 10000};
@@ -130,17 +130,16 @@ bool read_init_word(const char *word, struct wire_init *init, uint64_t *present)
     } else if ((value = value_of(word, "ring")) != NULL) {
         return read_ring(value, &init->ring_id);
     } else if ((value = value_of(word, "lease")) != NULL) {
-        *present |= WIRE_HAS_LEASE;
+        *present |= WIRE_HAS_OUR_INIT;
         return sscanf(value, "%" SCNu32 "/%" SCNu32, &init->lease.lease_ms, &init->lease.hold_ms) == 2;
     } else if ((value = value_of(word, "instance")) != NULL) {
-        *present |= WIRE_HAS_INSTANCE;
         init->instance = strtoull(value, NULL, 16);
     } else if ((value = value_of(word, "without")) != NULL) {
         return leave_out(value, present);
     } else if (strcmp(word, "ours") == 0) {
         be_ours(init, present);
     } else if (strcmp(word, "upstream") == 0) {
-        *present &= ~(WIRE_HAS_LEASE | WIRE_HAS_DEVICE_STATE);
+        *present &= ~WIRE_HAS_OUR_INIT;
         init->heartbeat_ms = 8000;
     } else {
         return read_state_word(word, &init->state);
@@ -160,6 +159,7 @@ static bool do_init(const struct act *act)
     message.u.init = act->conn->cluster->init;
     message.u.init.node_id = act->conn->node_id;
     message.u.init.ring_id = (struct wire_ring_id){act->conn->node_id, DEFAULT_RING_SEQ};
+    message.u.init.instance = act->conn->id; /* another process, unless the line names an instance */
     message.u.init.state.stored = act->conn->state.stored;
     for (unsigned i = 0; i < act->word_count; i++) {
         if (strcmp(act->words[i], "leased") == 0) {
@@ -170,7 +170,7 @@ static bool do_init(const struct act *act)
         }
     }
     act->conn->state = message.u.init.state;
-    act->conn->is_ours = (message.present & WIRE_HAS_DEVICE_STATE) != 0;
+    act->conn->is_ours = wire_is_our_init(&message);
     world_send(act->world, act->conn, &message);
     return true;
 }

@@ -695,7 +695,7 @@ static void start_expiry(const struct arbiter *a, const struct cluster *cluster,
          * The node reconnected, and left without a report. Prolong its grant only if it runs upstream's
          * device. Our device renews its lease only after a verdict.
          */
-        if (!member->has_state)
+        if (!member->is_our_device)
             grant->cast_until_ms = MAX(grant->cast_until_ms, lease_end_ms);
     } else if (grant->state == GRANT_HELD && lease_end_ms != 0) {
         grant->cast_until_ms = lease_end_ms;

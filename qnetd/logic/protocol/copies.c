@@ -32,9 +32,9 @@
 
 /* ---- telling machines apart ---- */
 
-static struct machine machine_at(const char *peer, bool has_instance, uint64_t instance)
+static struct machine machine_at(const char *peer, bool is_our_device, uint64_t instance)
 {
-    struct machine machine = {.has_instance = has_instance, .instance = instance};
+    struct machine machine = {.is_our_device = is_our_device, .instance = instance};
     const char *port = strrchr(peer, ':');
 
     printable_text(peer, port != NULL ? (size_t)(port - peer) : strlen(peer), machine.host,
@@ -44,12 +44,12 @@ static struct machine machine_at(const char *peer, bool has_instance, uint64_t i
 
 static struct machine sender_of(const struct session *session, const struct wire_message *init)
 {
-    return machine_at(session->peer, (init->present & WIRE_HAS_INSTANCE) != 0, init->u.init.instance);
+    return machine_at(session->peer, wire_is_our_init(init), init->u.init.instance);
 }
 
 static bool is_same_process(const struct machine *one, const struct machine *other)
 {
-    return one->has_instance && other->has_instance && one->instance == other->instance;
+    return one->is_our_device && other->is_our_device && one->instance == other->instance;
 }
 
 static bool has_other_address(const struct claimant *claimant)
@@ -68,7 +68,7 @@ static bool is_sender(const struct claimant *claimant, const struct machine *sen
         return true;
     if (is_same_process(&claimant->original, sender) || strcmp(claimant->machine.host, sender->host) != 0)
         return false;
-    return has_other_address(claimant) || (!claimant->machine.has_instance && !sender->has_instance);
+    return has_other_address(claimant) || (!claimant->machine.is_our_device && !sender->is_our_device);
 }
 
 /* ---- the list of claimants ---- */
@@ -163,7 +163,7 @@ static void note_attempt(const struct arbiter *a, struct claimant *claimant, con
 static void update_mark(struct arbiter *a, const struct cluster *cluster, struct claimant *claimant,
                         const struct member *original)
 {
-    bool is_recognisable = claimant->machine.has_instance || has_other_address(claimant);
+    bool is_recognisable = claimant->machine.is_our_device || has_other_address(claimant);
 
     if (!is_recognisable || !is_in_ring_of_peer(cluster, original->node_id, original->reported.ring)) {
         claimant->is_marked = claimant->is_marked && is_recognisable && !is_real_peer(a, cluster, claimant);
@@ -194,7 +194,7 @@ void copies_on_duplicate(struct arbiter *a, struct cluster *cluster, const struc
     if (claimant->original_conn == original->conn && original->heard_ms > claimant->refused_ms)
         claimant->is_proven = true;
     note_attempt(a, claimant, &sender, init);
-    claimant->original = machine_at(original->peer, original->has_instance, original->instance);
+    claimant->original = machine_at(original->peer, original->is_our_device, original->instance);
     claimant->original_conn = original->conn;
     claimant->original_ms = a->now_ms;
     if (!claimant->is_proven)

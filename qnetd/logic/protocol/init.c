@@ -85,7 +85,7 @@ static void reply(struct arbiter *a, struct session *session, const struct wire_
 
     out->type = WIRE_INIT_REPLY;
     out->present = always | (request->present & if_asked);
-    if (a->group != 0 && (request->present & WIRE_HAS_LEASE) != 0)
+    if (a->group != 0 && wire_is_our_init(request))
         out->present |= WIRE_HAS_GROUP;
     out->seq = request->seq;
     out->u.init_reply.group = a->group;
@@ -111,14 +111,12 @@ static void fill_member(struct arbiter *a, struct session *session, struct membe
     member->tls_cert_verified = session->cert_verified;
     member->heartbeat_ms = init->heartbeat_ms;
     member->heartbeat_ms_longest = init->heartbeat_ms;
-    member->is_our_device = (message->present & WIRE_HAS_LEASE) != 0;
+    member->is_our_device = wire_is_our_init(message);
     member->lease = lease_honoured(init->lease, &a->settings);
-    member->has_instance = (message->present & WIRE_HAS_INSTANCE) != 0;
     member->instance = init->instance;
     member->heard_ms = a->now_ms;
     member->joined_ms = member->heuristics_since_ms = a->now_ms;
-    member->has_state = member->is_our_device && (message->present & WIRE_HAS_DEVICE_STATE) != 0;
-    member->state = member->has_state ? init->state : (struct wire_device_state){0};
+    member->state = member->is_our_device ? init->state : (struct wire_device_state){0};
     arrival_on_join(member, a->now_ms);
     member->reported.keep_active_partition = a->settings.keep_active_partition;
     member->reported.ring = init->ring_id;
@@ -143,9 +141,8 @@ static bool is_taken(const struct session *session, const struct cluster *cluste
  */
 static enum wire_error error_to_tell(const struct wire_message *message, enum wire_error error)
 {
-    bool ours = (message->present & WIRE_HAS_INSTANCE) != 0;
-
-    return error == WIRE_ERROR_NAME_TAKEN && !ours ? WIRE_ERROR_DUPLICATE_NODE_ID : error;
+    return error == WIRE_ERROR_NAME_TAKEN && !wire_is_our_init(message) ? WIRE_ERROR_DUPLICATE_NODE_ID
+                                                                        : error;
 }
 
 static void note_taken(struct arbiter *a, struct session *session, const struct cluster *cluster)
@@ -171,8 +168,8 @@ static void replace_former_connection(struct arbiter *a, struct session *session
 {
     struct cluster *cluster = registry_find(a, (struct wire_bytes){session->name, session->name_size});
     struct member *member = cluster != NULL ? cluster_find_member(cluster, message->u.init.node_id) : NULL;
-    bool same = member != NULL && member->conn != 0 && member->has_instance &&
-                (message->present & WIRE_HAS_INSTANCE) != 0 && member->instance == message->u.init.instance;
+    bool same = member != NULL && member->conn != 0 && member->is_our_device && wire_is_our_init(message) &&
+                member->instance == message->u.init.instance;
 
     if (same)
         departure_replace_session(a, session_find(a, member->conn), "has reconnected");
@@ -310,7 +307,7 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
     if (cluster == NULL)
         return WIRE_ERROR_INTERNAL;
     if (is_full(a, cluster, init->node_id)) {
-        if ((message->present & WIRE_HAS_LEASE) != 0) /* upstream's device would exit after an error */
+        if (wire_is_our_init(message)) /* upstream's device would exit after an error */
             emit_node_limit(a, session, WIRE_ERROR_INVALID_CONFIG_LIST, message);
         emit_close(a, session, "cluster \"%s\" already has %u nodes (max_nodes_per_cluster)", cluster->label,
                    a->settings.nodes_per_cluster_max);

@@ -347,7 +347,7 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
         member->vote.weights_digest = 0;
         services_announce(a, session->cluster);
     }
-    if (member->has_state && (message->present & WIRE_HAS_DEVICE_STATE) != 0) {
+    if (member->is_our_device && (message->present & WIRE_HAS_DEVICE_STATE) != 0) {
         if (member->state.heuristics_ms == 0)
             member->heuristics_since_ms = a->now_ms;
         member->state = option->state;

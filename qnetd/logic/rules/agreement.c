@@ -158,7 +158,7 @@ void agreement_review(struct arbiter *a, struct cluster *cluster)
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!member_is_reporting(cluster, m))
             continue;
-        has_upstream = has_upstream || !m->has_state;
+        has_upstream = has_upstream || !m->is_our_device;
         if (m->reported.has_config)
             allow_for_foreign(a, cluster, m);
         if (agreement->id == 0)
@@ -250,7 +250,7 @@ static bool summarise_members(const struct arbiter *a, const struct cluster *clu
     if (cluster->connected_count == 0 || cluster->connected_count + off_count != cluster->config.count)
         return false;
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        if (!member_is_reporting(cluster, m) || !m->has_state ||
+        if (!member_is_reporting(cluster, m) || !m->is_our_device ||
             !node_set_has(&cluster->config, m->node_id) ||
             !node_set_equal(&m->reported.config, &cluster->config))
             return false;

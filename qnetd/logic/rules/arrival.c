@@ -28,7 +28,7 @@
  */
 static uint64_t new_for_ms(const struct member *member)
 {
-    uint64_t ms = member->has_state ? (uint64_t)member->heartbeat_ms * 5 / 4 : member->heartbeat_ms / 2;
+    uint64_t ms = member->is_our_device ? (uint64_t)member->heartbeat_ms * 5 / 4 : member->heartbeat_ms / 2;
 
     return MIN(ms, NEW_MS_MAX);
 }
@@ -40,7 +40,7 @@ static uint64_t new_for_ms(const struct member *member)
  */
 static bool is_silent(const struct member *member, uint64_t now_ms)
 {
-    return member->has_state && member->claim == WIRE_CLAIM_NONE &&
+    return member->is_our_device && member->claim == WIRE_CLAIM_NONE &&
            now_ms - member->heard_ms > member->heartbeat_ms / 2;
 }
 
@@ -141,7 +141,7 @@ uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!member_is_winner(cluster, m))
             continue;
-        if (!m->has_state)
+        if (!m->is_our_device)
             return 0;
         if (m->new_until_ms > now_ms && m->new_until_ms < until_ms)
             until_ms = m->new_until_ms;

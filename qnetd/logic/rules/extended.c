@@ -148,7 +148,7 @@ void extended_on_reporting(struct member *member)
 {
     struct grant *grant = &member->grant;
 
-    if (!member->has_state)
+    if (!member->is_our_device)
         return;
     if (member->vote.extended_s == 0) {
         extended_end(member);
@@ -339,7 +339,7 @@ const struct member *extended_find_blocker(const struct cluster *cluster, const 
 static bool has_upstream_device(const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (m->conn != 0 && !m->has_state)
+        if (m->conn != 0 && !m->is_our_device)
             return true;
     return false;
 }
@@ -462,7 +462,7 @@ void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct me
         message->u.vote.extended = (struct wire_extended){member->node_id, offer_s, member->grant.number};
     } else if (cluster->waits_for_data) {
         message->u.vote.extended = (struct wire_extended){cluster->waits_for, WIRE_FOREVER_S, 0};
-    } else if (holder != NULL && member->has_state &&
+    } else if (holder != NULL && member->is_our_device &&
                extended_excludes(cluster, holder, &member->reported.membership,
                                  member->reported.config.count)) {
         uint64_t left_s = end_ms > a->now_ms ? (end_ms - a->now_ms) / 1000 + 1 : 1;

@@ -98,7 +98,7 @@ static void forget(struct cluster *cluster)
 static bool can_keep_record(const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (member_is_reporting(cluster, m) && !m->has_state)
+        if (member_is_reporting(cluster, m) && !m->is_our_device)
             return false;
     return cluster->agreement.id != 0 && !cluster->durable.failed;
 }
@@ -142,7 +142,8 @@ void stale_review(struct cluster *cluster)
             continue;
         if (!m->state.stale_waits && !m->state.stale_is_default)
             cluster->agreement.stale_waits = false;
-        if (m->has_state && m->state.stored.id == 0 && node_set_has(&cluster->agreement.nodes, m->node_id))
+        if (m->is_our_device && m->state.stored.id == 0 &&
+            node_set_has(&cluster->agreement.nodes, m->node_id))
             drop_reinstalled(cluster, m->node_id);
     }
     if (!can_keep_record(cluster))

@@ -66,7 +66,7 @@ static const char *join_as(int slot, uint32_t node_id, unsigned identity, bool o
                        WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) |
                        WIRE_HAS(WIRE_TLV_TIE_BREAKER) | WIRE_HAS(WIRE_TLV_DECISION_ALGORITHM);
     if (ours)
-        message->present |= WIRE_HAS_INSTANCE;
+        message->present |= WIRE_HAS_OUR_INIT;
     message->seq = 1;
     message->u.init.instance = node_id;
     message->u.init.node_id = node_id;

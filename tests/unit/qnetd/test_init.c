@@ -395,7 +395,7 @@ TEST(init_reply_returns_the_requested_lease_capped_to_the_limit)
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         driver_init(&d);
         reset_message();
-        m->present |= WIRE_HAS_LEASE;
+        m->present |= WIRE_HAS_OUR_INIT;
         m->u.init.lease = cases[i].stated;
         init_code(1, true);
         assert_true((d.message.present & WIRE_HAS_LEASE) != 0);
@@ -409,8 +409,9 @@ TEST(init_reply_returns_the_requested_lease_capped_to_the_limit)
 TEST(huge_requested_lease_expires_after_the_configured_maximum)
 {
     reset_message();
-    m->present |= WIRE_HAS_LEASE;
+    m->present |= WIRE_HAS_OUR_INIT;
     m->u.init.lease = (struct wire_lease){UINT32_MAX, UINT32_MAX};
+    m->u.init.state.claim = WIRE_CLAIM_SOLE_HOLDER;
     init_code(1, true);
     driver_config(&d, 1, "1,2");
     driver_membership(&d, 1, "1", 1, 8, U);

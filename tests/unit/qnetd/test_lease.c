@@ -143,7 +143,6 @@ TEST(short_device_timeout_does_not_shorten_the_wait_for_unrecorded_votes)
 {
     struct member m = ours(2500, 200, NOW);
 
-    m.has_state = true;
     m.state.device_timeout_ms = 5000;
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), 19000);
 }

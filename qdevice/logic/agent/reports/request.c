@@ -73,7 +73,7 @@ void request_init(struct agent *a)
               WIRE_HAS(WIRE_TLV_SUPPORTED_MESSAGES) | WIRE_HAS(WIRE_TLV_SUPPORTED_OPTIONS) |
                   WIRE_HAS(WIRE_TLV_NODE_ID) | WIRE_HAS(WIRE_TLV_DECISION_ALGORITHM) |
                   WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) | WIRE_HAS(WIRE_TLV_TIE_BREAKER) |
-                  WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_LEASE | WIRE_HAS_INSTANCE | WIRE_HAS_DEVICE_STATE);
+                  WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_OUR_INIT);
     a->request.stated = a->config.timing;
     a->request.told_state = present_state(a);
     a->request.told_state.claim = (uint8_t)claim_to_vote(a);
