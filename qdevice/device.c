@@ -152,7 +152,7 @@ static void carry_out(struct device *device, const struct agent_action *action)
         cast(device, action);
         return;
     case AGENT_ACT_HEURISTICS:
-        heuristics_run(device->heuristics, action->run, action->sequence, action->timeout_ms);
+        heuristics_run(device->heuristics, action->run, action->sequence);
         return;
     case AGENT_ACT_STORE:
         q_require_memory(state_file_write(&device->state, action->stored));

@@ -177,7 +177,7 @@ static void on_regular_timer(void *data)
     struct heuristics *h = data;
 
     if (!h->pending) /* otherwise the pending run's result restarts the timer */
-        heuristics_run(h, AGENT_RUN_REGULAR, 0, 0);
+        heuristics_run(h, AGENT_RUN_REGULAR, 0);
 }
 
 static void end_failure(struct heuristics *h)
@@ -402,14 +402,12 @@ enum q_err heuristics_configure(struct heuristics *h, const struct heuristics_co
     return commands.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }
 
-void heuristics_run(struct heuristics *h, enum agent_run run, uint64_t sequence, uint32_t timeout_ms)
+void heuristics_run(struct heuristics *h, enum agent_run run, uint64_t sequence)
 {
-    uint32_t configured_ms = run == AGENT_RUN_MEMBERSHIP ? h->sync_timeout_ms : h->timeout_ms;
-
     h->pending = true;
     h->run = run;
     h->sequence = sequence;
-    h->run_timeout_ms = timeout_ms != 0 ? timeout_ms : configured_ms;
+    h->run_timeout_ms = run == AGENT_RUN_MEMBERSHIP ? h->sync_timeout_ms : h->timeout_ms;
     send_run(h);
 }
 

@@ -43,9 +43,8 @@ enum q_err heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
                              const struct heuristics_handlers *handlers, void *context);
 /* Copies the new commands, mode and times. If the commands have changed, a run that is under way restarts. */
 enum q_err heuristics_configure(struct heuristics *heuristics, const struct heuristics_config *config);
-/* Starts a run, and abandons any earlier one. A timeout_ms of 0 selects the configured timeout. */
-void heuristics_run(struct heuristics *heuristics, enum agent_run run, uint64_t sequence,
-                    uint32_t timeout_ms);
+/* Starts a run, and abandons any earlier one. */
+void heuristics_run(struct heuristics *heuristics, enum agent_run run, uint64_t sequence);
 /* Kills the running commands, and stops the worker. */
 void heuristics_free(struct heuristics *heuristics);
 

@@ -260,9 +260,8 @@ struct agent_action {
     struct wire_ring_id ring_id;
     uint64_t until_ms;
     uint64_t next_ring_until_ms;
-    enum agent_run run; /* for HEURISTICS: the reason for the run */
-    uint64_t sequence;  /* for CAST and HEURISTICS: the answer repeats this number */
-    uint32_t timeout_ms;
+    enum agent_run run;                /* for HEURISTICS: the reason for the run */
+    uint64_t sequence;                 /* for CAST and HEURISTICS: the answer repeats this number */
     const struct agent_stored *stored; /* for STORE: what to write; valid until the answer */
     int priority;                      /* for NOTE: the syslog(3) priority */
     /*

@@ -239,7 +239,7 @@ TEST(duplicate_node_is_a_condition_until_the_arbiter_has_not_reported_it_for_20_
         1);
     assert_string_equal(agent_driver_status(&d).presence, "seen=1,2");
     agent_driver_pass_answered(&d, 15000);
-    tell_fields("from=192.0.2.7 duplicate=1");
+    tell_fields("duplicate=1 from=192.0.2.7 connected_from=192.0.2.1");
     agent_driver_pass_answered(&d, 19000);
     assert_true(d.has_condition[CONDITION_DUPLICATE_NODE]);
     agent_driver_pass_answered(&d, 3000);

@@ -125,14 +125,27 @@ static void configure(struct fixture *f)
 }
 
 /* Runs the commands once; returns the result. */
-static enum wire_heuristics run(struct fixture *f, uint32_t timeout_ms)
+static enum wire_heuristics run(struct fixture *f)
 {
     f->results = 0;
-    heuristics_run(f->heuristics, AGENT_RUN_CONNECT, 7, timeout_ms);
+    heuristics_run(f->heuristics, AGENT_RUN_CONNECT, 7);
     assert_true(wait_for(f, one_result, DEADLINE_MS));
     assert_int_equal(f->run, AGENT_RUN_CONNECT);
     assert_int_equal(f->sequence, 7);
     return f->result;
+}
+
+static enum wire_heuristics run_with_timeout(struct fixture *f, uint32_t timeout_ms)
+{
+    uint32_t usual_ms = f->config.timeout_ms;
+    enum wire_heuristics result;
+
+    f->config.timeout_ms = timeout_ms;
+    configure(f);
+    result = run(f);
+    f->config.timeout_ms = usual_ms;
+    configure(f);
+    return result;
 }
 
 /* Few but long commands, because some machines take a long time to start a process. */
@@ -154,10 +167,10 @@ TEST(command_list_larger_than_the_socket_buffer_is_run_completely)
     f->config.execs = execs;
     f->config.exec_count = LONG_COMMANDS;
     configure(f);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run(f), WIRE_HEURISTICS_PASS);
     execs[LONG_COMMANDS - 1].command = (char *)"/bin/false";
     configure(f);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_FAIL);
+    assert_int_equal(run(f), WIRE_HEURISTICS_FAIL);
 }
 
 /* ---- processes ---- */
@@ -274,8 +287,8 @@ TEST(run_passes_when_all_commands_succeed)
     command(f, "/bin/true");
     command(f, "/usr/bin/test -e /dev/null");
     configure(f);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run(f), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run(f), WIRE_HEURISTICS_PASS);
 }
 
 TEST(one_failing_command_fails_the_run_and_kills_the_others)
@@ -285,7 +298,7 @@ TEST(one_failing_command_fails_the_run_and_kills_the_others)
     marked_command(f, "/bin/sleep #");
     command(f, "/bin/false");
     configure(f);
-    assert_int_equal(run(f, 10 * DEADLINE_MS), WIRE_HEURISTICS_FAIL);
+    assert_int_equal(run_with_timeout(f, 10 * DEADLINE_MS), WIRE_HEURISTICS_FAIL);
     /* The run did not wait for its timeout, and the command that was still running has been killed. */
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
@@ -296,7 +309,7 @@ TEST(run_fails_if_a_command_cannot_be_executed)
 
     command(f, "/nonexistent/program");
     configure(f);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_FAIL);
+    assert_int_equal(run(f), WIRE_HEURISTICS_FAIL);
 }
 
 TEST(run_fails_if_a_command_dies_from_a_signal)
@@ -305,7 +318,7 @@ TEST(run_fails_if_a_command_dies_from_a_signal)
 
     command(f, "/bin/sh -c \"kill -KILL $$\"");
     configure(f);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_FAIL);
+    assert_int_equal(run(f), WIRE_HEURISTICS_FAIL);
 }
 
 TEST(command_that_times_out_fails_the_run_and_is_killed)
@@ -315,7 +328,7 @@ TEST(command_that_times_out_fails_the_run_and_is_killed)
 
     marked_command(f, "/bin/sleep #");
     configure(f);
-    assert_int_equal(run(f, 300), WIRE_HEURISTICS_FAIL);
+    assert_int_equal(run_with_timeout(f, 300), WIRE_HEURISTICS_FAIL);
     assert_true(clock_monotonic_ms() - start_ms >= 300);
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
@@ -326,7 +339,7 @@ TEST(command_that_ignores_sigterm_is_still_killed)
 
     marked_command(f, "/bin/sh -c \"trap '' TERM; /bin/sleep #; /bin/sleep #\"");
     configure(f);
-    assert_int_equal(run(f, 300), WIRE_HEURISTICS_FAIL);
+    assert_int_equal(run_with_timeout(f, 300), WIRE_HEURISTICS_FAIL);
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
@@ -336,7 +349,7 @@ TEST(background_children_of_a_command_are_killed_after_the_run)
 
     marked_command(f, "/bin/sh -c \"/bin/sleep # & (/bin/sleep # &) ; /bin/sleep 0.3; exit 0\"");
     configure(f);
-    assert_int_equal(run(f, 5000), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run_with_timeout(f, 5000), WIRE_HEURISTICS_PASS);
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
@@ -348,7 +361,7 @@ TEST(children_that_call_setsid_are_killed_after_the_run)
         f, "/bin/sh -c \"setsid /bin/sleep # & setsid /bin/sh -c 'setsid /bin/sleep # & /bin/sleep #' & "
            "/bin/sleep 0.3; exit 0\"");
     configure(f);
-    assert_int_equal(run(f, 5000), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run_with_timeout(f, 5000), WIRE_HEURISTICS_PASS);
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
@@ -359,7 +372,7 @@ TEST(command_with_endless_output_still_times_out)
     command(f, "/usr/bin/yes heuristics");
     command(f, "/usr/bin/yes heuristics");
     configure(f);
-    assert_int_equal(run(f, 500), WIRE_HEURISTICS_FAIL);
+    assert_int_equal(run_with_timeout(f, 500), WIRE_HEURISTICS_FAIL);
 }
 
 /* The test captures stderr, where warnings go until the log is opened. */
@@ -376,7 +389,7 @@ TEST(last_output_line_of_a_failed_command_is_logged)
     configure(f);
     assert_non_null(log);
     dup2(fileno(log), STDERR_FILENO);
-    result = run(f, 0);
+    result = run(f);
     dup2(former, STDERR_FILENO);
     close(former);
     rewind(log);
@@ -393,11 +406,11 @@ TEST(new_run_cancels_the_previous_run)
 
     marked_command(f, "/bin/sleep #");
     configure(f);
-    heuristics_run(f->heuristics, AGENT_RUN_CONNECT, 6, 20000);
+    heuristics_run(f->heuristics, AGENT_RUN_CONNECT, 6);
     f->config.exec_count = 0;
     command(f, "/bin/true");
     configure(f);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run(f), WIRE_HEURISTICS_PASS);
     assert_true(wait_for(f, none_left, DEADLINE_MS));
     assert_int_equal(f->results, 1);
 }
@@ -408,7 +421,7 @@ TEST(disabling_heuristics_during_a_run_leaves_no_warning)
 
     command(f, "/bin/sleep " MARK);
     assert_int_equal(heuristics_configure(f->heuristics, &f->config), Q_OK);
-    heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 1, 0);
+    heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 1);
     f->config.mode = HEURISTICS_OFF;
     f->config.exec_count = 0;
     assert_int_equal(heuristics_configure(f->heuristics, &f->config), Q_OK);
@@ -437,7 +450,7 @@ TEST(killed_worker_is_replaced)
 
     marked_command(f, "/bin/sh -c \"setsid /bin/sleep # & /bin/sleep #\"");
     configure(f);
-    heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 8, 20000);
+    heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 8);
     assert_true(wait_for(f, some_left, DEADLINE_MS));
     former = worker(f);
     kill(former, SIGKILL);
@@ -447,11 +460,11 @@ TEST(killed_worker_is_replaced)
     assert_int_not_equal(worker(f), former);
     /* The dead worker's processes are killed, and the new worker has the same commands. */
     assert_true(wait_for(f, none_left, DEADLINE_MS));
-    assert_int_equal(run(f, 300), WIRE_HEURISTICS_FAIL);
+    assert_int_equal(run_with_timeout(f, 300), WIRE_HEURISTICS_FAIL);
     f->config.exec_count = 0;
     command(f, "/bin/true");
     configure(f);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run(f), WIRE_HEURISTICS_PASS);
 }
 
 TEST(stopped_worker_is_replaced)
@@ -461,11 +474,11 @@ TEST(stopped_worker_is_replaced)
 
     command(f, "/bin/true");
     configure(f);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run(f), WIRE_HEURISTICS_PASS);
     former = worker(f);
     kill(former, SIGSTOP);
-    assert_int_equal(run(f, 300), WIRE_HEURISTICS_FAIL);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run_with_timeout(f, 300), WIRE_HEURISTICS_FAIL);
+    assert_int_equal(run(f), WIRE_HEURISTICS_PASS);
     assert_int_not_equal(worker(f), former);
 }
 
@@ -476,7 +489,7 @@ TEST(commands_inherit_no_extra_file_descriptors)
     /* The four descriptors are 0 to 2, and the one with which ls reads the directory. */
     command(f, "/bin/sh -c \"test $(ls /proc/self/fd | wc -l) -eq 4\"");
     configure(f);
-    assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
+    assert_int_equal(run(f), WIRE_HEURISTICS_PASS);
 }
 
 TEST(shutdown_kills_all_running_commands)
@@ -485,7 +498,7 @@ TEST(shutdown_kills_all_running_commands)
 
     marked_command(f, "/bin/sh -c \"setsid /bin/sleep # & /bin/sleep # & /bin/sleep #\"");
     configure(f);
-    heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 8, 20000);
+    heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 8);
     assert_true(wait_for(f, some_left, DEADLINE_MS));
     heuristics_free(f->heuristics);
     f->heuristics = NULL;

@@ -70,13 +70,12 @@ void agent_act_cast(struct agent *a, bool poll)
     action->sequence = a->cast.sequence;
 }
 
-void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_ms)
+void agent_act_heuristics(struct agent *a, enum agent_run run)
 {
     struct agent_action *action = add_action(a, AGENT_ACT_HEURISTICS);
 
     action->run = run;
     action->sequence = a->heuristics.sequence;
-    action->timeout_ms = timeout_ms;
 }
 
 void agent_act_store(struct agent *a)

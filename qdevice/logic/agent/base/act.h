@@ -30,7 +30,7 @@ void agent_act_close(struct agent *a, uint64_t conn, bool clean_shutdown);
 void agent_act_cast(struct agent *a, bool poll);
 
 /* Runs the heuristics, under the number of the newest run. */
-void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_ms);
+void agent_act_heuristics(struct agent *a, enum agent_run run);
 
 /* Writes a->store.writing to the state file. */
 void agent_act_store(struct agent *a);

@@ -13,7 +13,7 @@ static void start_run(struct agent *a, enum agent_run run)
 {
     a->heuristics.is_running = true;
     a->heuristics.sequence++;
-    agent_act_heuristics(a, run, 0);
+    agent_act_heuristics(a, run);
 }
 
 void agent_heuristics_on_ring(struct agent *a)

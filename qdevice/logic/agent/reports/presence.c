@@ -42,16 +42,14 @@ void presence_on_fields(struct agent *a, struct wire_bytes fields)
 
     printable_text(fields.data, fields.size, line, sizeof(line));
     refused = fields_find(line, "from");
-    if (refused == NULL) {
+    connected = fields_find(line, "connected_from");
+    if (refused == NULL || connected == NULL) {
         memcpy(a->presence.seen, line, sizeof(line));
         a->presence.seen_ms = a->now_ms;
         if (a->presence.duplicate_until_ms != 0 && fields_is(line, "duplicate", "none"))
             a->presence.duplicate_until_ms = a->now_ms;
         return;
     }
-    connected = fields_find(line, "connected_from");
-    if (connected == NULL)
-        connected = "one";
     a->presence.duplicate_until_ms = a->now_ms + DUPLICATE_MS;
     agent_act_condition(
         a, CONDITION_DUPLICATE_NODE, LOG_CRIT,

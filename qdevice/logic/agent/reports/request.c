@@ -167,8 +167,6 @@ static void send_membership(struct agent *a)
 
     for (uint32_t i = 0; i < a->core.members.count; i++)
         nodes[i].node_id = a->core.members.ids[i];
-    if (a->heuristics.result != WIRE_HEURISTICS_UNDEFINED)
-        present |= WIRE_HAS(WIRE_TLV_HEURISTICS);
     if (a->session.ours && a->weight.of_ring.is_known)
         present |= WIRE_HAS_WEIGHT;
     send_endings(a);
