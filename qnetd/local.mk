@@ -11,6 +11,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/algorithms/ffsplit.c \
 	qnetd/logic/algorithms/lms.c \
 	qnetd/logic/algorithms/ranking.c \
+	qnetd/logic/algorithms/reason.c \
 	qnetd/logic/algorithms/verdict.c \
 	qnetd/logic/arbiter.c \
 	qnetd/logic/bookkeeping/applicants.c \

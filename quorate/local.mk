@@ -62,6 +62,7 @@ libquorate_logic_a_SOURCES += \
 	qnetd/logic/algorithms/ffsplit.c \
 	qnetd/logic/algorithms/lms.c \
 	qnetd/logic/algorithms/ranking.c \
+	qnetd/logic/algorithms/reason.c \
 	qnetd/logic/algorithms/verdict.c
 
 # Its directory has the name that it is installed by, so it is built there.

@@ -19,9 +19,14 @@ static uint32_t clamp_u32(uint64_t value)
     return value > UINT32_MAX ? UINT32_MAX : (uint32_t)value;
 }
 
+uint64_t lease_upstream_ms(uint32_t heartbeat_ms)
+{
+    return (uint64_t)heartbeat_ms * 9 / 4;
+}
+
 struct wire_lease lease_honoured(struct wire_lease stated, const struct arbiter_settings *settings)
 {
-    uint32_t sum_max = clamp_u32((uint64_t)settings->heartbeat_ms_max * 9 / 4);
+    uint32_t sum_max = clamp_u32(lease_upstream_ms(settings->heartbeat_ms_max));
     struct wire_lease honoured = stated;
 
     if (honoured.hold_ms > sum_max)
@@ -33,7 +38,7 @@ struct wire_lease lease_honoured(struct wire_lease stated, const struct arbiter_
 
 static uint32_t upstream_bound_ms(uint32_t heartbeat_ms, const struct arbiter_settings *settings)
 {
-    return clamp_u32((uint64_t)heartbeat_ms * 9 / 4 + settings->lease_margin_ms);
+    return clamp_u32(lease_upstream_ms(heartbeat_ms) + settings->lease_margin_ms);
 }
 
 uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settings *settings)

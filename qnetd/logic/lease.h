@@ -21,6 +21,9 @@
 #include "qnetd/logic/cluster.h"
 #include "qnetd/logic/contract.h"
 
+/* Returns the 2.25 H above, without a margin. */
+uint64_t lease_upstream_ms(uint32_t heartbeat_ms);
+
 /*
  * Limits the lease that a device states in INIT, and returns the result. hold_ms and lease_ms together may
  * not exceed 2.25 x heartbeat_ms_max, and lease_ms is shortened first. INIT_REPLY carries the result, and the

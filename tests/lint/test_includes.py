@@ -61,14 +61,16 @@ BORROWED = {
     "quorate/logic/outlook/trial.c": (
         "core/services/votequorum/rules.h",
         "core/services/votequorum/wire.h",
-        "qnetd/logic/algorithms/ranking.h",
+        "qnetd/logic/algorithms/reason.h",
         "qnetd/logic/algorithms/verdict.h",
     ),
 }
+# test_symbols.py checks that this file calls only the part of libcurl that does no I/O.
+URL_PARSER = ("quorate/logic/notify/target.c", "curl/curl.h")
 # The headers that the rest of the product may include. All others below these directories are private.
 PUBLIC = {
     "qnetd/logic/": (
-        "algorithms/ranking.h",
+        "algorithms/reason.h",
         "algorithms/verdict.h",
         "arbiter.h",
         "cluster.h",
@@ -119,7 +121,7 @@ def check(path, text, known):
     for kind, header in INCLUDE.findall(text):
         wrong = None
         if kind == "<":
-            if mine != "shell" and header not in C_HEADERS:
+            if mine != "shell" and header not in C_HEADERS and (path, header) != URL_PARSER:
                 wrong = "is not allowed in pure code"
         elif header == "config.h":
             wrong = "comes by itself"

@@ -7,7 +7,7 @@
  */
 #include <stdio.h>
 
-#include "qnetd/logic/algorithms/ranking.h"
+#include "qnetd/logic/algorithms/reason.h"
 #include "qnetd/logic/algorithms/verdict.h"
 
 static bool has_majority(const struct view *view, const struct view_partition *partition)
@@ -23,27 +23,28 @@ static bool has_half(const struct view *view, const struct view_partition *parti
 
 void ffsplit_decide(const struct view *view, struct verdict *verdict)
 {
-    struct ranking_result best = ranking_best(view, has_majority);
+    int winner = ranking_best(view, has_majority);
+    struct reason reason;
     char why[VERDICT_REASON_SIZE];
     char tie[VERDICT_REASON_SIZE / 2];
 
-    if (best.winner != VERDICT_NOBODY) {
-        snprintf(why, sizeof(why), "%u of %u nodes", view->partitions[best.winner].members.count,
+    if (winner != VERDICT_NOBODY) {
+        snprintf(why, sizeof(why), "%u of %u nodes", view->partitions[winner].members.count,
                  view->config->count);
         /*
          * If the node lists differ, even a majority must wait for other votes to end: a node with a shorter
          * list could be quorate with its vote.
          */
-        verdict_set(verdict, view, best.winner, view->config_disputed ? VERDICT_EXCLUSIVE : VERDICT_MAJORITY,
+        verdict_set(verdict, view, winner, view->config_disputed ? VERDICT_EXCLUSIVE : VERDICT_MAJORITY,
                     RULE_MAJORITY, why);
         return;
     }
-    best = ranking_best(view, has_half);
-    if (best.winner == VERDICT_NOBODY && view_is_promised(view)) {
+    winner = ranking_best(view, has_half);
+    if (winner == VERDICT_NOBODY && view_is_promised(view)) {
         verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, RULE_PROMISED, VERDICT_PROMISED);
         return;
     }
-    if (best.winner == VERDICT_NOBODY) {
+    if (winner == VERDICT_NOBODY) {
         if (view_is_disputed(view))
             snprintf(why, sizeof(why),
                      "nodes do not agree on the membership, no partition has more than half of the %u nodes",
@@ -54,7 +55,8 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict)
                     view_is_disputed(view) ? RULE_DISPUTED : RULE_NO_HALF, why);
         return;
     }
-    ranking_text(view, &best, tie, sizeof(tie));
+    reason = reason_find(view, winner, has_half);
+    reason_text(view, &reason, tie, sizeof(tie));
     snprintf(why, sizeof(why), "%u against %u, %s", view->config->count / 2, view->config->count / 2, tie);
-    verdict_set(verdict, view, best.winner, VERDICT_EXCLUSIVE, ranking_rule(view, &best), why);
+    verdict_set(verdict, view, winner, VERDICT_EXCLUSIVE, reason_rule(view, &reason), why);
 }

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "qnetd/logic/algorithms/ranking.h"
+#include "qnetd/logic/algorithms/reason.h"
 #include "qnetd/logic/algorithms/verdict.h"
 
 static bool may_win(const struct view *view, const struct view_partition *partition)
@@ -44,15 +44,14 @@ static void name_rival(const struct view_partition *rival, char *why, size_t siz
 
 void lms_decide(const struct view *view, struct verdict *verdict)
 {
-    struct ranking_result best = {.winner = VERDICT_NOBODY};
+    bool has_majority = view_is_disputed(view) && ranking_best(view, majority) != VERDICT_NOBODY;
+    ranking_filter filter = has_majority ? majority : may_win;
+    int winner = ranking_best(view, filter);
+    struct reason reason;
     char why[VERDICT_REASON_SIZE];
     enum cause_rule rule;
 
-    if (view_is_disputed(view))
-        best = ranking_best(view, majority);
-    if (best.winner == VERDICT_NOBODY)
-        best = ranking_best(view, may_win);
-    if (best.winner == VERDICT_NOBODY) {
+    if (winner == VERDICT_NOBODY) {
         if (view_is_promised(view))
             verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, RULE_PROMISED, VERDICT_PROMISED);
         else
@@ -60,12 +59,13 @@ void lms_decide(const struct view *view, struct verdict *verdict)
                         "nodes do not agree on the membership, no partition has more than half of them");
         return;
     }
-    rule = ranking_rule(view, &best);
+    reason = reason_find(view, winner, filter);
+    rule = reason_rule(view, &reason);
     if (view->partition_count == 1)
         snprintf(why, sizeof(why), "one partition");
     else
-        ranking_text(view, &best, why, sizeof(why));
+        reason_text(view, &reason, why, sizeof(why));
     if (rule == RULE_SEVERAL && view->partition_count > 2)
-        name_rival(&view->partitions[best.rival], why, sizeof(why));
-    verdict_set(verdict, view, best.winner, VERDICT_EXCLUSIVE, rule, why);
+        name_rival(&view->partitions[reason.rival], why, sizeof(why));
+    verdict_set(verdict, view, winner, VERDICT_EXCLUSIVE, rule, why);
 }

@@ -43,24 +43,25 @@ enum ranking_criterion {
 /* Whether a partition may win at all. */
 typedef bool (*ranking_filter)(const struct view *view, const struct view_partition *partition);
 
-struct ranking_result {
-    int winner;                        /* the index of the best partition; VERDICT_NOBODY if none may win */
-    int rival;                         /* the index of the closest rival, or VERDICT_NOBODY */
-    enum ranking_criterion decided_by; /* what separated winner and rival */
-};
+/* Returns the index of the best partition, or VERDICT_NOBODY if none may win. */
+int ranking_best(const struct view *view, ranking_filter may_win);
 
-struct ranking_result ranking_best(const struct view *view, ranking_filter may_win);
+/* Returns how a partition does in one criterion. More is better. */
+int64_t ranking_key(const struct view *view, const struct view_partition *partition,
+                    enum ranking_criterion criterion);
 
-/*
- * Writes what decided between the winner and its closest rival, such as "score 3 against 2", "tie-breaker
- * lowest=1" or "no rival reports".
- */
-void ranking_text(const struct view *view, const struct ranking_result *result, char *text, size_t size);
+/* Returns whether `a` beats `b` in this criterion. */
+bool ranking_is_ahead(const struct view *view, const struct view_partition *a, const struct view_partition *b,
+                      enum ranking_criterion criterion);
 
 /*
- * Returns the rule that decided, for a verdict's cause. Every node is told the same cause, so the result is
- * RULE_SEVERAL unless one rule is true of all the partitions that have lost.
+ * Returns the first criterion, from `criterion` on, in which two partitions differ. If there is none, which
+ * can only happen if they overlap, it returns RANKING_NO_RIVAL.
  */
-enum cause_rule ranking_rule(const struct view *view, const struct ranking_result *result);
+enum ranking_criterion ranking_difference(const struct view *view, const struct view_partition *a,
+                                          const struct view_partition *b, enum ranking_criterion criterion);
+
+/* Returns the node that the tie-breaker prefers. Under lms, that depends on the partition. */
+uint32_t ranking_preferred_node(const struct view *view, const struct view_partition *partition);
 
 #endif

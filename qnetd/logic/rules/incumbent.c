@@ -19,6 +19,7 @@
 #include <sys/param.h>
 
 #include "qnetd/logic/cluster.h"
+#include "qnetd/logic/lease.h"
 
 /*
  * How long a node with an ACK may report that it has no quorum. Votequorum needs only milliseconds to count
@@ -38,7 +39,7 @@ void incumbent_expect_quorum(struct member *member, uint64_t now_ms)
  */
 static uint64_t alive_until_ms(const struct member *member)
 {
-    return member->heard_ms + (uint64_t)member->heartbeat_ms * 9 / 4;
+    return member->heard_ms + lease_upstream_ms(member->heartbeat_ms);
 }
 
 /*

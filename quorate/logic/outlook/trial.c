@@ -6,7 +6,7 @@
 
 #include "core/services/votequorum/rules.h"
 #include "core/services/votequorum/wire.h"
-#include "qnetd/logic/algorithms/ranking.h"
+#include "qnetd/logic/algorithms/reason.h"
 #include "qnetd/logic/algorithms/verdict.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
@@ -387,7 +387,7 @@ static bool upstream_passes_over(const struct view *view, uint32_t id)
     if (algorithm_table[view->algorithm].needs_config || view->tie_breaker.mode != WIRE_TIE_BREAKER_NODE_ID ||
         id == view->tie_breaker.node_id)
         return false;
-    decided_by = ranking_best(view, any_partition).decided_by;
+    decided_by = reason_find(view, ranking_best(view, any_partition), any_partition).decided_by;
     return decided_by == RANKING_TIE_BREAKER || decided_by == RANKING_LOWEST_NODE;
 }
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "qnetd/logic/algorithms/ranking.h"
+#include "qnetd/logic/algorithms/reason.h"
 #include "tests/unit/qnetd/split.h"
 #include "tests/unit/support/unit.h"
 
@@ -24,8 +24,12 @@ static bool nobody(const struct view *view, const struct view_partition *partiti
     return false;
 }
 
-static struct ranking_result best_of(const char *text, enum wire_tie_breaker_mode mode, uint32_t node,
-                                     bool keep)
+static struct reason best_with_reason(const struct view *view)
+{
+    return reason_find(view, ranking_best(view, anybody), anybody);
+}
+
+static struct reason best_of(const char *text, enum wire_tie_breaker_mode mode, uint32_t node, bool keep)
 {
     struct split split;
     struct split_view view;
@@ -35,7 +39,7 @@ static struct ranking_result best_of(const char *text, enum wire_tie_breaker_mod
     split.keep_active_partition = keep;
     split.lacks_quorum = !keep; /* otherwise a previous winner is preferred even without that option */
     split_to_view(&split, &view);
-    return ranking_best(&view.view, anybody);
+    return best_with_reason(&view.view);
 }
 
 TEST(each_criterion_applies_only_when_all_earlier_ones_tie)
@@ -66,7 +70,7 @@ TEST(each_criterion_applies_only_when_all_earlier_ones_tie)
     };
 
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
-        struct ranking_result result = best_of(cases[i].split, cases[i].mode, cases[i].node, cases[i].keep);
+        struct reason result = best_of(cases[i].split, cases[i].mode, cases[i].node, cases[i].keep);
 
         assert_int_equal(result.winner, cases[i].winner);
         assert_int_equal(result.decided_by, cases[i].by);
@@ -85,10 +89,10 @@ TEST(previous_holder_outranks_a_better_score_after_an_arbiter_restart)
     split_parse(&split, WIRE_ALGORITHM_FFSPLIT, "PP|*FD");
     split.recovering = true;
     split_to_view(&split, &view);
-    assert_int_equal(ranking_best(&view.view, anybody).winner, 1);
-    assert_int_equal(ranking_best(&view.view, anybody).decided_by, RANKING_RECOVERY);
+    assert_int_equal(best_with_reason(&view.view).winner, 1);
+    assert_int_equal(best_with_reason(&view.view).decided_by, RANKING_RECOVERY);
     view.view.recovering = false;
-    assert_int_equal(ranking_best(&view.view, anybody).winner, 0);
+    assert_int_equal(best_with_reason(&view.view).winner, 0);
 }
 
 TEST(there_is_no_winner_if_no_partition_is_eligible)
@@ -98,7 +102,7 @@ TEST(there_is_no_winner_if_no_partition_is_eligible)
 
     split_parse(&split, WIRE_ALGORITHM_FFSPLIT, "U|U|U");
     split_to_view(&split, &view);
-    assert_int_equal(ranking_best(&view.view, nobody).winner, VERDICT_NOBODY);
+    assert_int_equal(ranking_best(&view.view, nobody), VERDICT_NOBODY);
 }
 
 static void reverse(struct view_partition *partitions, size_t count)
@@ -114,19 +118,19 @@ static void reverse(struct view_partition *partitions, size_t count)
 static void check_any_order(struct split *split)
 {
     struct split_view view;
-    struct ranking_result forward;
-    struct ranking_result backward;
+    struct reason forward;
+    struct reason backward;
     size_t count;
 
     split_to_view(split, &view);
     count = view.view.partition_count;
-    forward = ranking_best(&view.view, anybody);
+    forward = best_with_reason(&view.view);
     assert_true(forward.winner >= 0 && (size_t)forward.winner < count);
     assert_int_equal(forward.rival == VERDICT_NOBODY, count == 1);
     /* Some criterion always decides between two partitions. */
     assert_true(count == 1 || forward.decided_by < RANKING_NO_RIVAL);
     reverse(view.partitions, count);
-    backward = ranking_best(&view.view, anybody);
+    backward = best_with_reason(&view.view);
     assert_int_equal(backward.winner, (int)count - 1 - forward.winner);
     assert_int_equal(backward.decided_by, forward.decided_by);
 }
@@ -167,7 +171,7 @@ TEST(winner_is_independent_of_partition_order)
     }
 }
 
-TEST(ranking_text_names_the_deciding_criterion)
+TEST(reason_text_names_the_deciding_criterion)
 {
     static const struct {
         const char *split;
@@ -197,15 +201,15 @@ TEST(ranking_text_names_the_deciding_criterion)
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct split split;
         struct split_view view;
-        struct ranking_result result;
+        struct reason result;
         char text[VERDICT_REASON_SIZE];
 
         split_parse(&split, cases[i].algorithm, cases[i].split);
         split.tie_breaker = (struct wire_tie_breaker){cases[i].mode, cases[i].node};
         split.keep_active_partition = cases[i].keep;
         split_to_view(&split, &view);
-        result = ranking_best(&view.view, anybody);
-        ranking_text(&view.view, &result, text, sizeof(text));
+        result = best_with_reason(&view.view);
+        reason_text(&view.view, &result, text, sizeof(text));
         assert_string_equal(text, cases[i].text);
     }
 }
