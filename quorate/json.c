@@ -10,6 +10,7 @@
 #include "common/control/json.h"
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/screen.h"
+#include "quorate/logic/words/polled.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/replication.h"
@@ -544,7 +545,7 @@ static json_t *events(const struct facts *facts)
     merger.next = merger.lines.count;
     for (size_t count = 0; merger.next > 0 && count < EVENTS_MAX; merger.next--)
         count += !merger.lines.list[merger.next - 1].is_shared;
-    for (size_t i = events_list_day(facts, list); i-- > 0;)
+    for (size_t i = polled_list_day(facts, list); i-- > 0;)
         merge_event(&merger, *list[i]);
     return finish_merger(&merger);
 }

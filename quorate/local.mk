@@ -47,6 +47,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/status/screen.c \
 	quorate/logic/words/departures.c \
 	quorate/logic/words/events.c \
+	quorate/logic/words/polled.c \
 	quorate/logic/words/served.c \
 	quorate/logic/words/service_course.c \
 	quorate/logic/words/service_history.c \

@@ -19,7 +19,7 @@
 #include "common/base/printable.h"
 #include "common/control/json.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/polled.h"
 #include "quorate/logic/words/served.h"
 
 #define ARBITER_SOCKET arbiter_path(ARBITER_PATH_SOCKET)
@@ -179,7 +179,7 @@ static bool read_clusters(uint64_t timeout_ms, struct arbiter_facts *arbiter)
 /* Reads the entries that the arbiter has added to its log. Returns false if it does not answer. */
 static bool read_entries(const struct facts *facts, struct history *history)
 {
-    uint64_t last_read = events_follow_arbiter(history, facts);
+    uint64_t last_read = polled_follow_arbiter(history, facts);
     char request[64], cluster[FACTS_TEXT_SIZE];
     json_t *answer, *one;
     enum source state;
@@ -203,7 +203,7 @@ static bool read_entries(const struct facts *facts, struct history *history)
         if (entry.number > facts->arbiter.newest_entry)
             break;
         take_text(one, "cluster", cluster, sizeof(cluster));
-        events_read_entry(history, &facts->arbiter, &entry);
+        polled_read_entry(history, &facts->arbiter, &entry);
     }
     json_decref(answer);
     return true;

@@ -15,6 +15,7 @@
 #include "common/os/file.h"
 #include "quorate/child.h"
 #include "quorate/gather/gather.h"
+#include "quorate/logic/words/polled.h"
 #include "quorate/logic/words/service_history.h"
 
 static struct history events;
@@ -153,7 +154,7 @@ static void compare_arbiter(struct history *history, const struct facts *facts)
     if (now->state == SOURCE_SILENT || (copy = calloc(now->cluster_count + 1, sizeof(*copy))) == NULL)
         return;
     if (before.state != SOURCE_SILENT)
-        events_compare_arbiter(history, &before, facts, clock_wall_ms());
+        polled_compare_arbiter(history, &before, facts, clock_wall_ms());
     for (uint32_t i = 0; i < now->cluster_count; i++) {
         copy[i] = now->clusters[i];
         copy[i].nodes = NULL;
@@ -205,7 +206,7 @@ void gather_history(struct facts *facts)
     events.first_new = has_read ? events.first_unseen : events.count;
     has_read = true;
     if (is_following) {
-        events_compare(&events, facts, clock_wall_ms());
+        polled_compare(&events, facts, clock_wall_ms());
         compare_arbiter(&events, facts);
     }
     if (is_following_arbiter_log)

@@ -4,11 +4,7 @@
  * I/O.
  *
  * Changes of quorum, members and the arbiter's vote come from the event log (common/os/event_log.h), so even
- * the briefest is seen. Changes of links, certificates and an arbiter's clusters are not in that log. They
- * are found by comparing the facts of one poll with those of the next.
- *
- * The status page polls only while somebody has it open. It therefore keeps a second history, which it reads
- * from the arbiter's decision log, and shows that instead of the cluster changes that it has polled.
+ * the briefest is seen. polled.h adds the events that are not in that log.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_EVENTS_H
 #define QUORATE_QUORATE_LOGIC_WORDS_EVENTS_H
@@ -112,7 +108,7 @@ struct history {
     /* If this is not NULL, each `struct event` that a newer one evicts is appended to this buffer. */
     struct q_buf *evicted;
 
-    /* The remaining fields are private to events.c. */
+    /* The remaining fields are private to events.c and polled.c. */
     /* The latest line that named the sides of a split, and its time. */
     char sides[FIELDS_SIZE];
     int64_t sides_ms;
@@ -177,31 +173,13 @@ void events_read_saved(struct history *history, const char *text, size_t size, i
 /* Reads one line of the event log, without its newline. A malformed line is ignored. */
 void events_read_line(struct history *history, const char *line);
 
-/* Adds events for the changes of links and certificates since the previous call. */
-void events_compare(struct history *history, const struct facts *facts, int64_t now_ms);
+/* Appends an event about a node, cluster or service, with a sentence as its text, and returns it. */
+__attribute__((format(printf, 5, 6))) struct event *events_add(struct history *history, int64_t time_ms,
+                                                               enum event_kind kind, const char *node,
+                                                               const char *format, ...);
 
-/* Adds events for the changes between two polls of the local arbiter. The nodes of `before` are not read. */
-void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
-                            const struct facts *facts, int64_t now_ms);
-
-/*
- * Prepares a history for reading the arbiter's decision log, and starts over if the arbiter has restarted.
- * Returns the number of the last entry that has been read.
- */
-uint64_t events_follow_arbiter(struct history *history, const struct facts *facts);
-
-struct arbiter_entry {
-    uint64_t number;
-    int64_t time_ms;
-    const char *cluster, *cause;
-};
-
-/* Adds the next entry of the arbiter's decision log as an event. An entry of an unknown kind is skipped. */
-void events_read_entry(struct history *history, const struct arbiter_facts *arbiter,
-                       const struct arbiter_entry *entry);
-
-/* Merges the last 24 hours of the node's and the arbiter's history, newest first. Returns the count. */
-size_t events_list_day(const struct facts *facts, const struct event *list[EVENTS_LISTED_MAX]);
+/* Returns the name of this node, or "This node". */
+const char *events_own_name(const struct history *history);
 
 /* Returns the event with this number, or NULL if it has not happened yet or has been evicted. */
 const struct event *events_get(const struct history *history, uint64_t number);

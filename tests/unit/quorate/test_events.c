@@ -8,7 +8,7 @@
 
 #include "common/base/array.h"
 #include "quorate/logic/doctor/findings.h"
-#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/polled.h"
 #include "tests/unit/support/unit.h"
 
 #define NOW 1800000000
@@ -168,21 +168,21 @@ TEST(link_changes_and_certificate_expiry_produce_events)
     struct link_facts *link = &facts.core.nodes[0].links[1];
 
     *link = (struct link_facts){.known = true, .up = true, .address = "10.0.0.1"};
-    events_compare(&history, &facts, now_ms);
+    polled_compare(&history, &facts, now_ms);
     expect_no_more();
     link->down_count++; /* the link failed and recovered between two polls */
-    events_compare(&history, &facts, now_ms);
+    polled_compare(&history, &facts, now_ms);
     expect("link_down", "Link 1 to n1 (10.0.0.1) is down.", "");
     expect("link_up", "Link 1 to n1 (10.0.0.1) is up again.", "");
     link->up = false;
     facts.core.state = SOURCE_SILENT;
-    events_compare(&history, &facts, now_ms);
+    polled_compare(&history, &facts, now_ms);
     expect_no_more();
     facts.core.state = SOURCE_ANSWERS;
     facts.certificate = (struct certificate_facts){true, 0, facts.now + 29 * DAY_S};
     snprintf(facts.file.value[CONF_DEVICE_MODEL], FACTS_TEXT_SIZE, "net");
-    events_compare(&history, &facts, now_ms);
-    events_compare(&history, &facts, now_ms);
+    polled_compare(&history, &facts, now_ms);
+    polled_compare(&history, &facts, now_ms);
     expect("link_down", "Link 1 to n1 (10.0.0.1) is down.", "");
     expect("certificate_expires",
            "This node's certificate for the arbiter expires in 29 days. Run quorate doctor.", "");
@@ -194,12 +194,12 @@ TEST(link_change_found_after_a_long_gap_is_no_event)
     struct link_facts *link = &facts.core.nodes[0].links[1];
 
     *link = (struct link_facts){.known = true, .up = true};
-    events_compare(&history, &facts, now_ms);
+    polled_compare(&history, &facts, now_ms);
     link->up = false;
-    events_compare(&history, &facts, now_ms + 3600000);
+    polled_compare(&history, &facts, now_ms + 3600000);
     expect_no_more();
     link->up = true;
-    events_compare(&history, &facts, now_ms + 3605000);
+    polled_compare(&history, &facts, now_ms + 3605000);
     assert_string_equal(events_get(&history, history.count - 1)->text, "Link 1 to n1 is up again.");
 }
 
@@ -288,7 +288,7 @@ TEST(events_of_earlier_boots_are_read_from_a_damaged_log)
  */
 static void read_entry(uint64_t number, int64_t second, const char *cause)
 {
-    events_read_entry(&arbiter_history, &facts.arbiter,
+    polled_read_entry(&arbiter_history, &facts.arbiter,
                       &(struct arbiter_entry){number, (NOW + second) * 1000, "alpha", cause});
 }
 
@@ -306,7 +306,7 @@ static int start_arbiter(void **state)
                                            .started_text = "first",
                                            .cluster_count = 1,
                                            .clusters = &cluster};
-    assert_int_equal(events_follow_arbiter(&arbiter_history, &facts), 0);
+    assert_int_equal(polled_follow_arbiter(&arbiter_history, &facts), 0);
     return 0;
 }
 
@@ -316,17 +316,17 @@ TEST_WITH(arbiter_log_entries_replace_events_inferred_by_polling, start_arbiter,
     const struct event *list[EVENTS_LISTED_MAX];
 
     log_line(20000, "quorum 0");
-    events_compare_arbiter(&history, &before, &facts, facts.now * 1000);
+    polled_compare_arbiter(&history, &before, &facts, facts.now * 1000);
     read_entry(1, 10, "decided=lost node=2");
     read_entry(2, 30, "decided=stopped node=2");
-    assert_int_equal(events_list_day(&facts, list), 4);
+    assert_int_equal(polled_list_day(&facts, list), 4);
     assert_true(list[0]->is_planned);
     assert_string_equal(event_names[list[1]->kind], "quorum_lost");
     assert_string_equal(list[2]->text, "alpha: The arbiter lost a2.");
     assert_int_equal(list[2]->time_ms / 1000, NOW + 10);
     assert_string_equal(event_names[list[3]->kind], "arbiter_started");
     facts.arbiter_history = NULL;
-    assert_int_equal(events_list_day(&facts, list), 3);
+    assert_int_equal(polled_list_day(&facts, list), 3);
     assert_string_equal(event_names[list[0]->kind], "cluster_healthy");
 }
 
@@ -335,10 +335,10 @@ TEST_WITH(history_is_known_only_since_the_last_log_gap_or_arbiter_restart, start
     read_entry(1, 10, "decided=connected node=2");
     assert_int_equal(events_known_since_ms(&arbiter_history) / 1000, NOW);
     read_entry(7, 20, "decided=lost node=2");
-    assert_int_equal(events_follow_arbiter(&arbiter_history, &facts), 7);
+    assert_int_equal(polled_follow_arbiter(&arbiter_history, &facts), 7);
     assert_int_equal(events_known_since_ms(&arbiter_history) / 1000, NOW + 20);
     facts.arbiter.started = NOW + 30;
     strcpy(facts.arbiter.started_text, "second");
-    assert_int_equal(events_follow_arbiter(&arbiter_history, &facts), 0);
+    assert_int_equal(polled_follow_arbiter(&arbiter_history, &facts), 0);
     assert_int_equal(events_known_since_ms(&arbiter_history) / 1000, NOW + 30);
 }
