@@ -34,8 +34,10 @@ ALLOWED = set(
 """.split()
 )
 FORTIFIED = {"__%s_chk" % name for name in ALLOWED}
-# Like assert(), the allocator may write a line and abort.
-ALLOWED_IN_OBJECT = {"alloc.o": {"abort", "fputs", "fwrite", "stderr"}}
+ALLOWED_IN_OBJECT = {
+    "alloc.o": {"abort", "fputs", "fwrite", "stderr"},  # like assert(), it may write a line and abort
+    "target.o": {"curl_free", "curl_url", "curl_url_cleanup", "curl_url_get", "curl_url_set"},
+}
 
 
 def symbols(archive, *options):

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/notify/target.h"
 
+#include <curl/curl.h>
 #include <string.h>
 #include <strings.h>
 
@@ -25,31 +26,29 @@ static bool skip(const char **text, const char *start)
 
 /*
  * Appends the host to the target's label. It shows only the last two parts of a name, because some services
- * put the secret in a subdomain. It omits the port, because a password with an unescaped slash would be
- * mistaken for one.
+ * put the secret in a subdomain.
  */
 static void label_host(const char *host, struct target *target)
 {
-    size_t end = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":/?#");
-    bool is_name = host[0] != '[' && strspn(host, "0123456789.") < end;
+    bool is_name = host[0] != '[' && host[strspn(host, "0123456789.")] != '\0';
     size_t start = 0, last_dot = 0;
 
-    for (size_t i = 0; is_name && i + 1 < end; i++) {
+    for (size_t i = 0; is_name && i + 1 < strlen(host); i++) {
         if (host[i] == '.') {
             start = last_dot;
             last_dot = i;
         }
     }
-    SAY(target->label, "%s%.*s", start > 0 ? "*" : "", (int)(end - start), host + start);
+    SAY(target->label, "%s%s", start > 0 ? "*" : "", host + start);
 }
 
 /*
  * Recognises a webhook's service by the URL's path. The host name would not do: Gotify can run on any host,
  * and Discord and Slack use several.
  */
-static enum target_kind kind_of_webhook(const char *path)
+static enum target_kind kind_of_webhook(const char *url, const char *path)
 {
-    if (strstr(path, "/message?token=") != NULL)
+    if (strstr(url, "/message?token=") != NULL)
         return TARGET_GOTIFY;
     if (text_starts_with(path, "/services/T") && strstr(path, "/B") != NULL)
         return TARGET_SLACK;
@@ -66,19 +65,27 @@ static bool parse_http(const char *url, struct target *target)
                                         [TARGET_GOTIFY] = "Gotify",
                                         [TARGET_SLACK] = "Slack"};
     bool is_ntfy = skip(&url, "ntfy+");
-    const char *host = url, *path, *at;
+    const char *after_scheme = url;
+    CURLU *parts = curl_url();
+    char *host = NULL, *path = NULL;
+    /* With a third slash, as from an empty variable, libcurl would take the secret path for the host. */
+    bool is_valid = (skip(&after_scheme, "https://") || skip(&after_scheme, "http://")) &&
+                    *after_scheme != '/' && curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
+                    curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
+                    curl_url_get(parts, CURLUPART_PATH, &path, 0) == CURLUE_OK;
 
-    if (!skip(&host, "https://") && !skip(&host, "http://"))
-        return false;
-    path = host + strcspn(host, "/?#");
-    while ((at = memchr(host, '@', (size_t)(path - host))) != NULL)
-        host = at + 1;
-    is_ntfy = is_ntfy || text_starts_with(host, "ntfy.");
-    target->kind = is_ntfy ? TARGET_NTFY : kind_of_webhook(path);
-    SAY(target->address, "%s", url);
-    SAY(target->label, "%s at ", names[target->kind]);
-    label_host(host, target);
-    return path > host && (!is_ntfy || (path[0] == '/' && strcspn(path, "?#") > 1));
+    if (is_valid) {
+        is_ntfy = is_ntfy || text_starts_with(host, "ntfy.");
+        is_valid = !is_ntfy || strcmp(path, "/") != 0;
+        target->kind = is_ntfy ? TARGET_NTFY : kind_of_webhook(url, path);
+        SAY(target->address, "%s", url);
+        SAY(target->label, "%s at ", names[target->kind]);
+        label_host(host, target);
+    }
+    curl_free(path);
+    curl_free(host);
+    curl_url_cleanup(parts);
+    return is_valid;
 }
 
 bool target_parse(const char *url, struct target *target)

@@ -20,7 +20,7 @@ if BUILD_NODE
 quorate_tests += tests/unit/quorate/test_votes
 endif
 UNIT_TESTS += $(quorate_tests)
-quorate_test_libs = libunit.a libquorate_logic.a $(SHELL_LIBS)
+quorate_test_libs = libunit.a libquorate_logic.a $(SHELL_LIBS) $(CURL_LIBS)
 $(quorate_tests): LDADD = $(quorate_test_libs) $(CMOCKA_LIBS)
 $(quorate_tests): $(filter %.a,$(quorate_test_libs))
 

@@ -18,16 +18,23 @@ TEST(target_label_omits_the_secret_parts_of_the_url)
 {
     static const char *const good[][2] = {
         {"https://ntfy.sh/secret", "ntfy at ntfy.sh"},
-        {"ntfy+http://me:se@cret@[::1]:80/secret", "ntfy at [::1]"},
+        {"ntfy+http://me:se%40cret@[::1]:80/secret", "ntfy at [::1]"},
         {"https://example.org?secret@secret", "the webhook at example.org"},
         {"https://secret.m.example.net", "the webhook at *.example.net"},
         {"http://192.0.2.1:80/secret", "the webhook at 192.0.2.1"},
-        {"https://me:sec/ret@example.org/", "the webhook at me"},
         {"https://discord.com/api/webhooks/1/secret", "Discord at discord.com"},
         {"https://example.org/gotify/message?token=secret", "Gotify at example.org"},
         {"mailto:root", "root by mail"}};
-    static const char *const bad[] = {"",          "ntfy.sh/x", "https://ntfy.sh/", "https:///x",
-                                      "file:///x", "mailto:",   "mailto:a\nBcc:b",  "mailto://a:b@c"};
+    static const char *const bad[] = {"",
+                                      "ntfy.sh/x",
+                                      "https://ntfy.sh/",
+                                      "https:///x",
+                                      "file:///x",
+                                      "mailto:",
+                                      "mailto:a\nBcc:b",
+                                      "mailto://a:b@c",
+                                      "https://me:sec/ret@example.org/",
+                                      "https://ntfy.sh?secret"};
     struct target target;
 
     for (size_t i = 0; i < ARRAY_COUNT(good); i++) {
