@@ -12,6 +12,7 @@
 
 #include "common/base/array.h"
 #include "common/base/printable.h"
+#include "common/daemon/pid_lock.h"
 #include "common/log/condition.h"
 #include "common/os/qb_listener.h"
 #include "quorate/gather/gather.h"
@@ -389,7 +390,7 @@ static bool connect_votequorum(void)
  */
 static enum source state_without_connection(void)
 {
-    return gather_core_has_process() ? SOURCE_REFUSES : SOURCE_ABSENT;
+    return pid_lock_is_held(CORE_PID_FILE) ? SOURCE_REFUSES : SOURCE_ABSENT;
 }
 
 /* Opens the connections that are missing or outdated. After a failure, the caller must disconnect(). */

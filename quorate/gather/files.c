@@ -11,6 +11,7 @@
 
 #include "certs/logic/conf_value.h"
 #include "common/base/well_known.h"
+#include "common/daemon/pid_lock.h"
 #include "common/os/file.h"
 #include "quorate/gather/gather.h"
 #include "quorate/job.h"
@@ -77,34 +78,6 @@ static void gather_process(struct facts *facts)
     facts->without_locked_memory = find_line(status, "VmLck:", line) && strtol(line, NULL, 10) == 0;
     if (stat(CORE_PID_FILE, &st) == 0)
         facts->corosync_started = st.st_mtime;
-}
-
-/* Returns whether the PID file names a living process, whose status in /proc has this line for its name. */
-static bool has_process(const char *pid_file, const char *name_line)
-{
-    char line[LINE_SIZE], status[64];
-    int pid;
-
-    if (!find_line(pid_file, "", line) || sscanf(line, "%d", &pid) != 1)
-        return false;
-    snprintf(status, sizeof(status), "/proc/%d/status", pid);
-    /* A zombie process has no VmSize line. */
-    return find_line(status, name_line, line) && find_line(status, "VmSize:", line);
-}
-
-/*
- * Returns whether the device's process is alive. It uses the PID file, because the control socket may be
- * missing or have another path.
- */
-static bool device_has_process(void)
-{
-    return has_process(DEVICE_PID_FILE, "Name:\tcorosync-qdevic");
-}
-
-bool gather_core_has_process(void)
-{
-    return has_process(CORE_PID_FILE, "Name:\tcorosync\n") ||
-           has_process(CORE_PID_FILE, "Name:\tcorosync-core\n");
 }
 
 static void gather_clock(struct facts *facts)
@@ -179,7 +152,8 @@ static void gather_node_files(struct facts *facts)
     gather_purge_copies(facts);
     job_read_record(&facts->change);
     gather_process(facts);
-    facts->device_has_process = device_has_process();
+    /* The control socket would not tell, because it may be missing or have another path. */
+    facts->device_has_process = pid_lock_is_held(DEVICE_PID_FILE);
     gather_clock(facts);
 }
 

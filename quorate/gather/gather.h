@@ -90,9 +90,6 @@ void gather_arbiter(struct facts *facts);
 /* Reads the local arbiter's decision log. Call it in the main process, after gather_arbiter(). */
 void gather_arbiter_history(struct facts *facts);
 
-/* Returns whether corosync's PID file names a running corosync. */
-bool gather_core_has_process(void);
-
 /*
  * A gatherer that can take seconds. It runs after those above, and may read their facts. It can write only to
  * `found`, because it may run in the background on a copy of the facts, of which nothing else is kept.

@@ -516,7 +516,7 @@ struct facts {
     struct certificate_facts arbiter_certificate;
     struct arbiter_facts arbiter;
     struct config_file_facts file; /* corosync.conf */
-    bool device_has_process;       /* the device's PID file names a running corosync-qdevice */
+    bool device_has_process;       /* a corosync-qdevice holds the lock on its PID file */
     bool key_is_public;            /* totem's key file can be read by every user */
     int64_t corosync_started;      /* seconds since 1970; 0: not known */
     bool without_real_time;        /* corosync runs, at an ordinary priority */
