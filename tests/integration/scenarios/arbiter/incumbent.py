@@ -12,7 +12,7 @@ from lab.wait import now_ns, wait_for
 from .. import ANY_CORE, ANY_NODES
 
 _LONGER_THAN_ARRIVAL_S = 12
-"""A node that has just connected is refused for 5 s in any case. The vote used to move after that."""
+"""A node that has just connected is refused for 5 s in any case. The vote must not move after that either."""
 
 
 def _leave_n3_alone(cluster):
