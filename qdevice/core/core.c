@@ -300,7 +300,7 @@ static void core_cmap_detach(struct core *core)
 /* ---- votequorum: registration and notifications ---- */
 
 /*
- * How long to wait for the core to exit after its sockets have closed. We measured 240 ms on a busy machine.
+ * How long to wait for the core to exit after its sockets have closed. A busy machine can need 240 ms.
  */
 #define PROCESS_END_MS 500
 

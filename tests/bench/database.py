@@ -242,7 +242,7 @@ def boot_unplugged(database, i):
 
 
 def idle_node_stops_last(database, choose_first=find_last_primary):
-    """n1 runs nothing while n2 writes, and yet has quorum last. Upstream's administrator starts it first."""
+    """n1 runs nothing while n2 writes, and yet has quorum last. With upstream, the script starts it first."""
     database.wait_promoted(2)
     database.wait(20)
     database.shut_down(2)
@@ -308,7 +308,7 @@ def nobody_is_named(database):
     database.wait_replicating(3 - first)
 
 
-# ---- reboots: our administrator follows the same guide, and upstream's has no command to ask ----
+# ---- reboots: with Quorate the script follows the same guide; upstream has no command to ask ----
 
 
 def ask_guide(database, i):
@@ -342,7 +342,7 @@ def patch_day(database):
 
 
 def broken_replication(database):
-    """The guide refuses at once and later, so our administrator repairs the link before the reboot."""
+    """The guide refuses at once and later, so the script repairs the link before the reboot."""
     database.block_replication(True)
     if not is_ours(database):
         database.wait(30)
@@ -359,7 +359,7 @@ def broken_replication(database):
 
 
 def synchronous_standby(database):
-    """The guide refuses on both nodes, so our administrator changes the primary's setting before the reboot."""
+    """The guide refuses on both nodes, so the script changes the primary's setting before the reboot."""
     for i in (1, 2):
         database.require_replica(i, True)
     if is_ours(database):
