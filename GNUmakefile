@@ -86,11 +86,11 @@ sudo make tidy          run clang-tidy on the programs' code (FILES=...)
 make compile_commands.json
                         tell editors how the C files are compiled
 make cases              write what quorate says now into tests/cases
-make quick              formatting, lint, unit tests, cases, traces, fuzz corpora (a minute)
-sudo make check         also the simulator and real clusters (under four minutes)
-sudo make check-all     all scenarios, and the sanitizers (an hour)
+make quick              formatting, lint, unit tests, cases, traces, fuzz corpora
+sudo make check         also the simulator and real clusters
+sudo make check-all     all scenarios, and the sanitizers
 sudo make soak NAME=... one of the long tests; without NAME, list them
-sudo make release-check the release gate, which resumes if it is interrupted (hours)
+sudo make release-check the release gate, which resumes if it is interrupted
 sudo make coverage      the lines that the tests reach, by directory
 sudo make bench         compare our programs with upstream's
 make clean              remove all builds
@@ -233,13 +233,15 @@ check: test-build
 	@$(PYTEST_MANY) $(SKIPS) -m 'quick or check'
 
 check-all: namespaces test-build
-	@.ci/packages test-all format
+	@.ci/packages test-all lint
+	+@$(SUB) --silent -C build compile_commands.json
 	@$(PYTEST_MANY)
 	+@$(MAKE) --no-print-directory check-sanitized
 
 # With `make check`, the next three are the stages of .ci/run.
 check-ci: test-build
-	@.ci/packages daemons format site
+	@.ci/packages daemons lint site
+	+@$(SUB) --silent -C build compile_commands.json
 	@$(PYTEST_MANY) -m 'ci or formatting'
 
 PROGRAMS_AND_SCENARIOS := tests/test_programs.py tests/integration/scenarios

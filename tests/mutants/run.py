@@ -14,6 +14,7 @@ try all mutants again.
 
 import argparse
 import collections
+import functools
 import hashlib
 import os
 import re
@@ -117,6 +118,7 @@ def children_cpu_s():
     return usage.ru_utime + usage.ru_stime
 
 
+@functools.cache
 def functions_in(*paths):
     return set(re.findall(r" T (\w+)", output_of("nm", *paths))) - {"main"}
 
