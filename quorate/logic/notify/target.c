@@ -33,7 +33,7 @@ static void label_host(const char *host, struct target *target)
     bool is_name = host[0] != '[' && host[strspn(host, "0123456789.")] != '\0';
     size_t start = 0, last_dot = 0;
 
-    for (size_t i = 0; is_name && i + 1 < strlen(host); i++) {
+    for (size_t i = 0; is_name && host[i + 1] != '\0'; i++) {
         if (host[i] == '.') {
             start = last_dot;
             last_dot = i;
