@@ -53,29 +53,13 @@ bool wire_type_is_known(uint32_t type)
 
 bool wire_type_is_server_only(enum wire_type type)
 {
-    switch (type) {
-    case WIRE_PREINIT_REPLY:
-    case WIRE_INIT_REPLY:
-    case WIRE_SERVER_ERROR:
-    case WIRE_SET_OPTION_REPLY:
-    case WIRE_ECHO_REPLY:
-    case WIRE_NODE_LIST_REPLY:
-    case WIRE_ASK_FOR_VOTE_REPLY:
-    case WIRE_VOTE_INFO:
-    case WIRE_HEURISTICS_CHANGE_REPLY:
-        return true;
-    case WIRE_PREINIT:
-    case WIRE_STARTTLS:
-    case WIRE_INIT:
-    case WIRE_SET_OPTION:
-    case WIRE_ECHO_REQUEST:
-    case WIRE_NODE_LIST:
-    case WIRE_ASK_FOR_VOTE:
-    case WIRE_VOTE_INFO_REPLY:
-    case WIRE_HEURISTICS_CHANGE:
-        return false;
-    }
-    return false;
+    static const bool is_server_only[WIRE_TYPE_COUNT] = {
+        [WIRE_PREINIT_REPLY] = true,      [WIRE_INIT_REPLY] = true, [WIRE_SERVER_ERROR] = true,
+        [WIRE_SET_OPTION_REPLY] = true,   [WIRE_ECHO_REPLY] = true, [WIRE_NODE_LIST_REPLY] = true,
+        [WIRE_ASK_FOR_VOTE_REPLY] = true, [WIRE_VOTE_INFO] = true,  [WIRE_HEURISTICS_CHANGE_REPLY] = true,
+    };
+
+    return wire_type_is_known(type) && is_server_only[type];
 }
 
 /* Returns texts[value], or "unknown" if the value is out of range. */

@@ -68,28 +68,18 @@ uint32_t lease_withdrawal_ms(const struct member *member, enum wire_algorithm al
     return lease_ring_change_ms(member);
 }
 
-/*
- * Returns the heartbeat interval that upstream's device would use with this member's quorum.device.timeout.
- */
-static uint32_t upstream_heartbeat_ms(const struct member *member, const struct arbiter_settings *settings)
-{
-    uint64_t heartbeat_ms = (uint64_t)member->state.device_timeout_ms * 4 / 5;
-
-    return heartbeat_ms < settings->heartbeat_ms_max ? (uint32_t)heartbeat_ms : settings->heartbeat_ms_max;
-}
-
 uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbiter_settings *settings)
 {
-    uint32_t own = lease_bound_ms(member, settings);
     uint32_t heartbeat_ms = member->heartbeat_ms_longest;
-    uint32_t upstream;
 
     if (member->is_our_device) {
+        /* Upstream's device would use this interval with the member's quorum.device.timeout. */
+        uint64_t upstream_ms = (uint64_t)member->state.device_timeout_ms * 4 / 5;
+
         heartbeat_ms = MAX(heartbeat_ms, LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS);
-        heartbeat_ms = MAX(heartbeat_ms, upstream_heartbeat_ms(member, settings));
+        heartbeat_ms = MAX(heartbeat_ms, (uint32_t)MIN(upstream_ms, settings->heartbeat_ms_max));
     }
-    upstream = upstream_bound_ms(heartbeat_ms, settings);
-    return MAX(own, upstream);
+    return MAX(lease_bound_ms(member, settings), upstream_bound_ms(heartbeat_ms, settings));
 }
 
 uint64_t lease_expiry_ms(const struct member *member, const struct arbiter_settings *settings,
