@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tests that the files which an arbiter of version 0.1.0 has written still load (tests/samples). */
+/* Tests that the files which a released arbiter has written still load (tests/samples). */
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
@@ -7,6 +7,7 @@
 #include "certs/enrol/identities.h"
 #include "certs/enrol/invitations.h"
 #include "common/os/file.h"
+#include "qnetd/server/decision_file.h"
 #include "qnetd/state/roster.h"
 #include "qnetd/state/state_marker.h"
 #include "tests/unit/support/unit.h"
@@ -177,4 +178,21 @@ TEST(revocations_load)
     assert_true(list.items[2].narrow);
     revocations_fini(&list);
     q_buf_fini(&text);
+}
+
+TEST(saved_decisions_load)
+{
+    static struct decision_file file;
+    struct decisions none = {.earlier = &file.earlier};
+    const struct decision *first, *second;
+
+    decision_file_open(&file, SAMPLES "/next");
+    assert_int_equal(file.earlier.newest_seq, 2);
+    first = decisions_first_earlier(&none);
+    assert_int_equal(first->wall_ms, 1790000000000);
+    assert_string_equal(first->cause, "rule=lowest_id nodes=2 winners=1 losers=2");
+    second = decisions_after(&file.earlier, first->seq);
+    assert_memory_equal(second->cluster_name.data, "K\xc3\xb6ln \"DB\"", second->cluster_name.size);
+    assert_string_equal(second->text, "node 2 has shut down");
+    decision_file_close(&file, &none);
 }
