@@ -88,13 +88,9 @@ TEST(idle_arbiter_writes_nothing)
 
 TEST(line_that_a_power_failure_has_truncated_costs_only_itself)
 {
-    FILE *stream = fopen(file.path, "w");
-
-    assert_non_null(stream);
-    assert_true(fputs("\n{\"time_ms\":1,\"cluster\":\"a\",\"cause\":\"\",\"text\":\"whole\",\"new\":1}\n[]"
-                      "\n{\"time_ms\":2,\"cluster\":\"a\",\"cause\":\"\",\"text\":\"cut",
-                      stream) >= 0);
-    assert_int_equal(fclose(stream), 0);
+    test_write_text(file.path,
+                    "\n{\"time_ms\":1,\"cluster\":\"a\",\"cause\":\"\",\"text\":\"whole\",\"new\":1}\n[]"
+                    "\n{\"time_ms\":2,\"cluster\":\"a\",\"cause\":\"\",\"text\":\"cut");
     decide(3, "later");
     restart();
     assert_int_equal(file.earlier.newest_seq, 2);
