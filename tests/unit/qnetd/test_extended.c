@@ -223,6 +223,22 @@ static void expect_refusal(int node, uint32_t because_of)
 
 /* ---- the agreement ---- */
 
+TEST(status_omits_a_cluster_whose_nodes_have_shut_down_but_still_finds_its_agreement)
+{
+    const struct wire_bytes name = {(const uint8_t *)"C", 1}, unknown = {(const uint8_t *)"D", 1};
+
+    assert_null(arbiter_first_cluster(d.arbiter));
+    together();
+    assert_ptr_equal(arbiter_first_cluster(d.arbiter), driver_cluster(&d));
+    assert_null(arbiter_next_cluster(driver_cluster(&d)));
+    leave(1, ARBITER_GONE_CLOSE_NOTIFY);
+    leave(2, ARBITER_GONE_CLOSE_NOTIFY);
+    assert_null(arbiter_first_cluster(d.arbiter));
+    assert_non_null(arbiter_find_agreement(d.arbiter, name));
+    assert_int_equal(arbiter_find_agreement(d.arbiter, name)->seconds, 300);
+    assert_null(arbiter_find_agreement(d.arbiter, unknown));
+}
+
 TEST(shorter_lease_setting_is_agreed_and_persisted_once)
 {
     uint32_t saves;

@@ -21,6 +21,7 @@
 /* ---- the owner ---- */
 
 static struct owner *owner;
+static const char *cluster_name; /* the cluster that each event is about */
 static uint64_t now_ms;
 static char output[1024];
 static uint64_t proven; /* the latest keep-alive that etcd has accepted */
@@ -44,8 +45,10 @@ static void print_action(const struct owner_action *a, const struct actions *lis
     int size = (int)a->record.size;
     const char *record = (const char *)actions_bytes(list, a->record);
 
-    if (a->type == OWNER_ACT_WRITE || a->type == OWNER_ACT_ACQUIRE_DONE)
-        assert_true(a->name.size == 1 && *actions_bytes(list, a->name) == 'C');
+    if (a->type == OWNER_ACT_WRITE || a->type == OWNER_ACT_ACQUIRE_DONE) {
+        assert_int_equal(a->name.size, strlen(cluster_name));
+        assert_memory_equal(actions_bytes(list, a->name), cluster_name, a->name.size);
+    }
     switch (a->type) {
     case OWNER_ACT_KEEPALIVE:
         print("keep-alive@%u", (unsigned)a->made);
@@ -75,13 +78,18 @@ static void print_action(const struct owner_action *a, const struct actions *lis
     }
 }
 
+static struct wire_bytes bytes(const char *text)
+{
+    return (struct wire_bytes){(const uint8_t *)text, strlen(text)};
+}
+
 static const char *step(struct owner_event event)
 {
     struct actions list;
 
     output[0] = '\0';
     event.now_ms = now_ms;
-    event.name = (struct wire_bytes){(const uint8_t *)"C", 1};
+    event.name = bytes(cluster_name);
     event.cluster_id = CLUSTER_ID;
     actions_init(&list, sizeof(struct owner_action));
     owner_step(owner, &event, &list);
@@ -89,11 +97,6 @@ static const char *step(struct owner_event event)
         print_action(actions_at(&list, i), &list);
     actions_fini(&list);
     return output;
-}
-
-static struct wire_bytes bytes(const char *text)
-{
-    return (struct wire_bytes){(const uint8_t *)text, strlen(text)};
 }
 
 /*
@@ -135,6 +138,7 @@ static const char *persist(const char *record, uint64_t generation)
 static int begin(void **state)
 {
     (void)state;
+    cluster_name = "C";
     now_ms = 1000;
     owner = owner_new(ME, now_ms);
     assert_int_equal(owner_deadline_ms(owner), now_ms);
@@ -175,6 +179,16 @@ TEST(record_is_written_only_for_a_cluster_that_this_arbiter_serves)
     step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     persist("b", 2);
     assert_string_equal(written(OWNER_DONE, 12, 0, ""), "ours []");
+}
+
+TEST(clusters_whose_names_begin_alike_have_separate_records)
+{
+    cluster_name = "C2";
+    own();
+    cluster_name = "C";
+    assert_string_equal(persist("a", 1), "");
+    own();
+    assert_string_equal(persist("b", 2), "write@12 owner 1 [b]");
 }
 
 TEST(answer_to_no_pending_write_confirms_no_record)

@@ -482,6 +482,18 @@ TEST(previous_connection_of_a_node_is_found_by_the_name_in_preinit)
     assert_null(arbiter_member(d.arbiter, second, NULL));
 }
 
+TEST(configured_nodes_are_kept_for_the_status_in_the_order_in_which_they_were_sent)
+{
+    const struct report *report;
+
+    driver_join(&d, 1, 1, FF, "2,1");
+    report = &driver_cluster(&d)->members->reported;
+    assert_int_equal(report->config_node_count, 2);
+    assert_non_null(report->config_nodes);
+    assert_int_equal(report->config_nodes[0].node_id, 2);
+    assert_int_equal(report->config_nodes[1].node_id, 1);
+}
+
 /* ---- our extension ---- */
 
 TEST(reason_text_is_not_sent_to_upstream_devices)
