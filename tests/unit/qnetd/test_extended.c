@@ -259,6 +259,19 @@ TEST(shorter_lease_setting_is_agreed_and_persisted_once)
     assert_int_equal(leave_2_alone(), 40);
 }
 
+/* A node that still brings the earlier ID has an old disk, or has been with another arbiter. */
+TEST(renewal_with_all_nodes_present_leaves_no_earlier_id_valid)
+{
+    uint64_t earlier_id;
+
+    together();
+    earlier_id = driver_cluster(&d)->agreement.id;
+    boot(disk);
+    together();
+    assert_int_not_equal(driver_cluster(&d)->agreement.id, earlier_id);
+    assert_int_equal(driver_cluster(&d)->agreement.replaced_id, 0);
+}
+
 TEST(no_extended_lease_is_agreed_with_an_upstream_device)
 {
     nodes[1].is_upstream = true;
@@ -447,6 +460,15 @@ TEST(extended_lease_is_still_honoured_after_an_arbiter_reboot)
     join(1, "1");
     expect_refusal(1, 2);
     expect_vote_after(1, EXTENDED_MS);
+}
+
+TEST(grant_record_that_is_read_after_the_durable_record_keeps_the_agreement)
+{
+    together();
+    boot(disk);
+    driver_restore(&d, "1,2", ORDINARY_MS);
+    join(1, "1");
+    expect_vote_after(1, ORDINARY_MS);
 }
 
 TEST(lost_or_outdated_record_makes_a_lone_node_wait_one_extended_lease)

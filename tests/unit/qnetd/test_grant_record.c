@@ -239,6 +239,22 @@ TEST(invalid_content_is_rejected_despite_a_correct_checksum)
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nextended 1 0\n",
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nextended 1 30\nwithdrawal 0\n",
         "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nsomething else\n",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nextended 2 30\nextended 1 30\n",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nnext 000000000000000g\n",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\ncurrent - - 5\n",
+        /* A value is missing. */
+        "quorate-grants 1\ncluster 6c\nidentity \nactive -\nconfig -\n",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nagreement 0000000000000001 30 -\n",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\ncurrent 1  5\n",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\ncurrent 1 -\n",
+        /* A keyword is missing. */
+        "quorate-grants 1\n6c\nactive -\nconfig -\n",
+        "quorate-grants 1\ncluster 6c\nidentity a5a5a5a5-a5a5-a5a5-a5a5-a5a5a5a5a5a5-\nconfig -\n",
+        "quorate-grants 1\ncluster 6c\nactive --\n",
+        /* The end of a line, or of the record, is missing. */
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nnext 0000000000000001",
+        "quorate-grants 1\ncluster 6c\nactive -\nconfig -\nextended 1 30",
         "quorate-grants 1\ncluster 6c\n",
         "quorate-grants 1\n",
         "",
@@ -259,6 +275,16 @@ TEST(oversized_record_is_rejected)
     assert_non_null(bytes);
     assert_int_equal(grant_record_decode(&record, bytes, GRANT_RECORD_SIZE_MAX + 1), Q_ERR_INVALID);
     free(bytes);
+}
+
+TEST(oversized_record_is_rejected_even_if_it_is_well_formed)
+{
+    static char body[GRANT_RECORD_SIZE_MAX + 64] = "quorate-grants 1\ncluster ";
+    struct grant_record record;
+
+    memset(body + strlen(body), 'a', GRANT_RECORD_SIZE_MAX);
+    strcat(body, "\nactive -\nconfig -\n");
+    assert_int_equal(decode_closed(&record, body), Q_ERR_INVALID);
 }
 
 TEST(record_with_too_many_holders_is_rejected)

@@ -243,6 +243,15 @@ TEST(cluster_is_removed_when_its_last_node_disconnects)
     assert_int_equal(driver_cluster(&d)->algorithm, LMS);
 }
 
+/* Clients without certificates can invent any name, and would otherwise fill the memory. */
+TEST(lms_cluster_without_certificates_is_forgotten_when_its_nodes_have_shut_down)
+{
+    driver_join(&d, 1, 1, LMS, "1,2,3");
+    assert_non_null(strstr(driver_membership(&d, 1, "1", 1, 8, U), "VOTE_INFO ACK"));
+    driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);
+    assert_null(arbiter_find_agreement(d.arbiter, (struct wire_bytes){(const uint8_t *)"C", 1}));
+}
+
 /* Gives both nodes the vote, and shuts node 2 down. The record is then written again without node 2. */
 static void shut_one_of_two_holders_down(enum arbiter_persist_result result)
 {

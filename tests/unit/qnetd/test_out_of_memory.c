@@ -230,6 +230,25 @@ TEST(preinit_without_memory_closes_only_that_connection)
     assert_int_equal(arbiter_client_count(driver.arbiter), 1);
 }
 
+TEST(init_that_cannot_be_held_for_etcd_is_refused)
+{
+    struct arbiter_settings settings = driver.settings;
+
+    settings.shared = true;
+    driver_init_with(&driver, &settings, false);
+    driver_connect(&driver, 1);
+    driver_preinit(&driver, 1, "C");
+    message.type = WIRE_INIT;
+    message.present = WIRE_HAS(WIRE_TLV_NODE_ID) | WIRE_HAS(WIRE_TLV_RING_ID) |
+                      WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) | WIRE_HAS(WIRE_TLV_TIE_BREAKER) |
+                      WIRE_HAS(WIRE_TLV_DECISION_ALGORITHM);
+    message.u.init = (struct wire_init){.node_id = 1, .heartbeat_ms = 8000};
+    reserve_actions();
+    assert_true(step_failing(1));
+    assert_non_null(find_action(ARBITER_ACT_SEND));
+    assert_null(find_action(ARBITER_ACT_ACQUIRE));
+}
+
 TEST(roster_without_memory_omits_the_absent_node_and_adds_it_later)
 {
     struct roster_arrival arrival = {{(const uint8_t *)"C", 1}, 1, "n1", "10.0.0.1:1", .is_verified = true};

@@ -191,6 +191,15 @@ TEST(clusters_whose_names_begin_alike_have_separate_records)
     assert_string_equal(persist("b", 2), "write@12 owner 1 [b]");
 }
 
+/* Each node that waits to join causes a request. */
+TEST(cluster_is_acquired_only_once_however_often_it_is_requested)
+{
+    step((struct owner_event){.type = OWNER_EV_ACQUIRE});
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "");
+    assert_string_equal(written(OWNER_DONE, 12, 0, ""), "ours []");
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "");
+}
+
 TEST(answer_to_no_pending_write_confirms_no_record)
 {
     assert_string_equal(written(OWNER_DONE, 11, 0, ""), "");
@@ -468,6 +477,38 @@ TEST_WITH(waiting_nodes_join_in_the_order_in_which_they_connected, begin_arbiter
     apply(3, "C");
     driver_init_message(&d, 2, 2, FF);
     assert_string_equal(driver_acquired_without(&d, true), "1<INIT_REPLY 0; 2<INIT_REPLY 0; 3<INIT_REPLY 0");
+}
+
+/* Makes the device of node 1 wait on two connections, in slots 2 and 3. */
+static void apply_twice(const struct arbiter_settings *settings)
+{
+    driver_init_with(&d, settings, false);
+    d.instance = 77;
+    for (int slot = 2; slot <= 3; slot++) {
+        driver_connect(&d, slot);
+        driver_preinit(&d, slot, "C");
+        assert_string_equal(driver_init_message(&d, slot, 1, FF), "0<ACQUIRE");
+    }
+}
+
+TEST_WITH(cluster_is_acquired_once_more_if_a_waiting_node_has_reconnected, begin_arbiter, finish_arbiter)
+{
+    struct arbiter_settings settings = d.settings;
+
+    apply_twice(&settings);
+    apply(4, "C");
+    assert_string_equal(driver_acquired_without(&d, true), "2<INIT_REPLY 0; 2<CLOSE; 0<ACQUIRE");
+    assert_string_equal(driver_acquired_without(&d, true), "3<INIT_REPLY 0; 4<INIT_REPLY 0");
+}
+
+TEST_WITH(connection_that_is_already_being_closed_is_not_replaced, begin_arbiter, finish_arbiter)
+{
+    struct arbiter_settings settings = d.settings;
+
+    settings.maximum_reply_size = 32; /* enough for PREINIT_REPLY, but not for INIT_REPLY */
+    apply_twice(&settings);
+    assert_string_equal(driver_acquired_without(&d, true), "2<CLOSE; 3<CLOSE");
+    assert_int_equal(arbiter_client_count(d.arbiter), 0);
 }
 
 static uint64_t bucket_of(const char *name)

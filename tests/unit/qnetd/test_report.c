@@ -286,6 +286,24 @@ TEST(node_list_beyond_the_cluster_size_limit_is_rejected)
     }
 }
 
+TEST(our_device_is_told_the_limit_that_its_node_list_exceeds)
+{
+    static const char limit[] = "max_nodes=3";
+    struct arbiter_settings settings;
+
+    arbiter_settings_default(&settings);
+    settings.tls = WIRE_TLS_UNSUPPORTED;
+    settings.nodes_per_cluster_max = 3;
+    driver_init_with(&d, &settings, true);
+    d.instance = 77;
+    ready(1, FF);
+    assert_string_equal(driver_config(&d, 1, "1,2,3,4"), "1<SERVER_ERROR 18");
+    assert_int_equal(d.message.fields.size, strlen(limit));
+    assert_memory_equal(d.message.fields.data, limit, strlen(limit));
+    assert_string_equal(driver_config(&d, 1, "2,3"), "1<SERVER_ERROR 18"); /* for another reason */
+    assert_false(d.message.present & WIRE_HAS_FIELDS);
+}
+
 /* Each case omits one required TLV (docs/spec/qnet-protocol.md section 3). */
 TEST(messages_without_required_tlvs_are_rejected)
 {
