@@ -156,6 +156,8 @@ TEST(error_names_each_missing_required_key)
 TEST(missing_device_section_has_its_own_error_message)
 {
     remove_key("quorum.device.model");
+    remove_key("quorum.device.votes");
+    remove_key(NET "host");
     refuse(
         "the running corosync has no quorum.device section. If corosync.conf has one, run corosync-cfgtool "
         "-R");
@@ -217,6 +219,31 @@ TEST(key_of_the_wrong_type_is_treated_as_absent)
     assert_int_equal(config.port, 5403);
     assert_int_equal(config.agent.algorithm, WIRE_ALGORITHM_FFSPLIT);
     device_config_fini(&config);
+}
+
+static void expect_mistake(const char *mistake)
+{
+    accept();
+    assert_string_equal(config.mistake, mistake);
+    device_config_fini(&config);
+}
+
+TEST(unknown_key_is_reported_only_in_the_device_section)
+{
+    text("totem.token", "3000"); /* this name is shorter than the section's */
+    text(HEURISTICS "exec_ping", "/bin/true");
+    expect_mistake("");
+    text(NET "prot", "5404");
+    expect_mistake(NET "prot has no effect: it is misspelt, or in the wrong section");
+}
+
+TEST(tie_breaker_is_reported_if_it_names_no_listed_node)
+{
+    text(NET "tie_breaker", "1");
+    expect_mistake("");
+    remove_key(NET "tie_breaker");
+    text(NET "tie_breaker", "3");
+    expect_mistake(NET "tie_breaker names node 3, which is not in the node list");
 }
 
 TEST(host_list_keeps_its_order)
@@ -482,6 +509,9 @@ TEST(too_many_heuristics_commands_are_rejected)
 
 TEST(keys_beyond_the_limit_are_refused)
 {
+    static const char overlong[KEYS_TEXT_MAX + 1];
+
+    assert_int_equal(keys_add_text(&keys, "key", overlong, sizeof(overlong)), Q_ERR_LIMIT);
     while (keys.count < KEYS_MAX)
         text("key", "value");
     assert_int_equal(keys_add_number(&keys, "key", KEY_U8, 1), Q_ERR_LIMIT);
@@ -678,9 +708,11 @@ TEST(configuration_is_refused_if_any_allocation_fails)
 
     text(HEURISTICS "exec_ping", "/bin/ping a");
     do {
+        strcpy(why.text, "uninitialised");
         countdown = ++nth;
         err = device_config_parse(&keys, &limits, &config, &why);
         assert_int_equal(err, countdown == 0 ? Q_ERR_NO_MEMORY : Q_OK);
+        assert_string_equal(why.text, ""); /* the caller logs any other text */
     } while (err != Q_OK);
     countdown = 0;
     assert_true(nth > 1);
@@ -696,5 +728,14 @@ TEST(key_is_not_added_if_its_name_or_its_text_cannot_be_copied)
         assert_int_equal(keys_add_text(&keys, "key", "value", strlen("value")), Q_ERR_NO_MEMORY);
         assert_int_equal(keys.count, count);
     }
+}
+
+TEST(key_is_not_added_if_the_list_cannot_grow)
+{
+    while (keys.count < keys.capacity)
+        text("key", "value");
+    countdown = 1;
+    assert_int_equal(keys_add_number(&keys, "key", KEY_U8, 1), Q_ERR_NO_MEMORY);
+    assert_int_equal(keys.count, keys.capacity);
 }
 #endif

@@ -141,6 +141,7 @@ TEST(answer_to_an_earlier_command_does_not_excuse_a_voter_that_then_stalls)
     answer(&w, true);
     assert_true(pass_time(&w).start_successor);
     assert_int_equal(w.now_ms - told_ms, TIMING_HOLD_MS / 2);
+    assert_false(answer(&w, true).end_successor); /* the NO is still unanswered */
 }
 
 TEST(voter_gets_the_long_deadline_for_a_yes)
@@ -193,6 +194,7 @@ TEST(corosync_counts_as_hung_if_no_replacement_voter_can_connect)
             happen(&w, SUPERVISOR_EV_SUCCESSOR_FAILED);
         assert_int_equal(w.now_ms - told_ms, HUNG_MS);
         assert_int_equal(pass_time(&w).silent_ms, 0); /* the silence is no longer logged */
+        assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + HUNG_MS);
         answer(&w, true);
         assert_false(w.hung);
     }
