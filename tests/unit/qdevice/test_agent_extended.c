@@ -313,6 +313,7 @@ TEST(forced_vote_ends_with_the_first_decision_of_the_arbiter)
 {
     force();
     agent_driver_reconnect(&d);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8); /* for an earlier ring, so it decides nothing */
     assert_int_equal(d.cast, AGENT_CAST_YES);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 12);
     assert_int_equal(d.cast, AGENT_CAST_NO);

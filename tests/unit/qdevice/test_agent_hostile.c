@@ -173,6 +173,16 @@ TEST(handshake_reply_at_the_wrong_step_or_with_the_wrong_number_closes_the_conne
     }
 }
 
+TEST(end_of_a_tls_handshake_that_is_not_under_way_is_ignored)
+{
+    for (enum agent_link step = AGENT_PREINIT; step <= AGENT_READY; step++) {
+        reach(step);
+        assert_string_equal(agent_driver_event(&d, AGENT_EV_SECURED),
+                            step == AGENT_SECURING ? "SEND INIT" : "");
+        agent_driver_fini(&d);
+    }
+}
+
 TEST(refused_init_closes_the_connection)
 {
     static const enum wire_error errors[] = {WIRE_ERROR_DUPLICATE_NODE_ID, WIRE_ERROR_TIE_BREAKER_DIFFERS,

@@ -135,6 +135,7 @@ TEST(vote_is_kept_on_failover_within_an_arbiter_group)
     decided_by_group(7, "1", WIRE_VOTE_ACK);
     assert_null(strstr(agent_driver_pass(&d, 1249), "CLOSE"));
     assert_string_equal(agent_driver_pass(&d, 1), "CLOSE; RESOLVE b");
+    assert_int_equal(agent_driver_logged(&d, "at a: no answer for half of the lease"), 1);
     agent_driver_resolved(&d, 1);
     introduce();
     assert_int_equal(d.cast, AGENT_CAST_YES);
@@ -474,6 +475,18 @@ TEST(status_distinguishes_a_refusing_arbiter_from_an_unreachable_one)
     }
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     assert_non_null(strstr(why(), "No: no arbiter can be reached ("));
+    agent_driver_fini(&d);
+}
+
+TEST(status_gives_the_error_of_a_failed_tls_handshake)
+{
+    agent_driver_init(&d, OURS);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    next_attempt();
+    agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_string_equal(why(), "No: no arbiter can be reached (connection reset; quorate doctor shows why)");
     agent_driver_fini(&d);
 }
 

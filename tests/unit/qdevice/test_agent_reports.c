@@ -114,6 +114,19 @@ TEST(ring_is_reported_only_with_the_result_of_its_own_run)
     assert_int_equal(d.list_heuristics, WIRE_HEURISTICS_FAIL);
 }
 
+TEST(new_session_does_not_report_a_new_ring_with_the_result_of_the_previous_ring)
+{
+    switch_heuristics(true);
+    agent_driver_heuristics(&d, AGENT_RUN_REGULAR, WIRE_HEURISTICS_PASS);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    agent_driver_nodelist(&d, "1", 12);
+    agent_driver_reconnect(&d);
+    assert_string_equal(d.output, "SEND ECHO_REQUEST");
+    agent_driver_heuristics(&d, AGENT_RUN_MEMBERSHIP, WIRE_HEURISTICS_FAIL);
+    assert_int_equal(d.lists[WIRE_LIST_MEMBERSHIP].ring_id.seq, 12);
+    assert_int_equal(d.list_heuristics, WIRE_HEURISTICS_FAIL);
+}
+
 TEST(result_that_arrives_after_the_heuristics_were_switched_off_is_not_reported)
 {
     switch_heuristics(true);

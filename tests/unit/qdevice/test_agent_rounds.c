@@ -385,6 +385,18 @@ TEST(attempts_and_lookups_end_with_a_hung_core_a_stop_or_new_settings)
     assert_int_equal(d.requests[0].began_ms, d.now_ms);
 }
 
+/* Only the session that has brought the vote can tell the arbiter of the clean shutdown. */
+TEST(stopping_device_does_not_leave_its_session_for_another_address)
+{
+    start_session("01", NULL);
+    wait_for("CONNECT 1");
+    d.hold_casts = true;
+    agent_driver_event(&d, AGENT_EV_SHUTDOWN);
+    accept_oldest_attempt();
+    assert_string_equal(d.output, "ABANDON 1");
+    assert_string_equal(agent_driver_cast_done(&d), "CLEAN_SHUTDOWN; STOP");
+}
+
 /* ---- beside a silent session ---- */
 
 TEST(silent_session_is_kept_unless_another_address_can_renew_the_lease)
@@ -413,6 +425,15 @@ TEST(silent_session_is_left_if_five_round_trips_fit_into_the_lease)
     put(0, SILENT, 0);
     put(1, LIVE, 200);
     expect_session_within(LEASE_MS - 400, 1);
+    assert_int_equal(d.warning_count, 1);
+}
+
+TEST(reply_to_an_echo_that_was_never_sent_does_not_end_the_search_for_another_address)
+{
+    start_session("01", NULL);
+    wait_for("CONNECT 1");
+    assert_string_equal(agent_driver_echo_reply(&d, d.echo_seq + 1), "");
+    assert_string_equal(agent_driver_echo_reply(&d, d.echo_seq), "ABANDON 1; YES still until +2250");
 }
 
 TEST(loss_of_a_silent_session_is_followed_by_a_round_and_the_shortest_pause)
@@ -569,6 +590,14 @@ TEST(rotated_or_repeated_records_do_not_disturb_an_attempt)
     site.lookup_ms = 1000;
     disconnect(d.connection.conn, OBSTACLE_UNKNOWN);
     expect_session_within(4750, 0);
+}
+
+TEST(repeated_record_is_tried_once_and_does_not_delay_the_next_address)
+{
+    start("001", NULL);
+    answer_lookup(d.requests[0]);
+    assert_string_equal(d.output, "CONNECT 0");
+    assert_string_equal(agent_driver_pass(&d, 250), "CONNECT 1");
 }
 
 TEST(late_answer_with_the_known_addresses_does_not_restart_the_round)

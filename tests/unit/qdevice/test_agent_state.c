@@ -224,6 +224,18 @@ TEST(restart_does_not_store_the_end_of_a_lease_twice)
     assert_string_equal(agent_driver_step(&d, &restored), "");
 }
 
+TEST(outcome_of_a_write_that_was_never_requested_does_not_change_the_stored_state)
+{
+    struct agent_event restored = {.type = AGENT_EV_RESTORED, .u.restored.stored.agreement = {5, 300, 300}};
+
+    agent_driver_fini(&d);
+    agent_driver_init(&d, true);
+    agent_driver_config(&d);
+    agent_driver_step(&d, &restored);
+    assert_string_equal(agent_driver_stored(&d, true), "");
+    assert_int_equal(agent_driver_status(&d).stored.agreement.id, 5);
+}
+
 TEST(restart_ends_the_stored_lease_and_forgets_the_oldest_number_if_the_list_is_full)
 {
     struct agent_event restored = {.type = AGENT_EV_RESTORED, .u.restored.stored.lease_number = LEASE_NUMBER};

@@ -211,6 +211,30 @@ TEST(status_shows_what_the_arbiter_sees_until_the_session_ends)
     assert_string_equal(agent_driver_status(&d).presence, "");
 }
 
+TEST(status_gives_the_node_limit_of_the_arbiter_until_an_attempt_fails_differently)
+{
+    d.message.type = WIRE_SERVER_ERROR;
+    d.message.present = WIRE_HAS(WIRE_TLV_REPLY_ERROR_CODE);
+    d.message.u.server_error.error = WIRE_ERROR_INVALID_CONFIG_LIST;
+    wire_set_fields(&d.message, "max_nodes=1");
+    agent_driver_message(&d);
+    assert_int_equal(fields_number(agent_driver_status(&d).cause, "max_nodes"), 1);
+    assert_non_null(strstr(agent_driver_pass(&d, 2000), "CONNECT"));
+    assert_null(fields_find(agent_driver_status(&d).cause, "max_nodes"));
+}
+
+TEST(status_keeps_the_weights_of_all_nodes_through_a_reply_without_them)
+{
+    agent_driver_step(&d, &(struct agent_event){.type = AGENT_EV_WEIGHT, .u.measured.weight = {true, 5}});
+    d.message.type = WIRE_SET_OPTION_REPLY;
+    d.message.present = WIRE_HAS_WEIGHTS;
+    d.message.u.set_option = (struct wire_set_option){.weights = {2, {1, 2}, {5, 9}}};
+    agent_driver_message(&d);
+    tell_fields("seen=1,2");
+    assert_non_null(agent_driver_status(&d).weights);
+    assert_int_equal(agent_driver_status(&d).weights->values[1], 9);
+}
+
 TEST(control_characters_in_the_arbiters_fields_do_not_reach_the_status)
 {
     tell_fields("seen=1\033[2J");
@@ -225,6 +249,13 @@ TEST(warning_about_a_duplicate_follows_the_original_and_ends_when_the_duplicate_
     tell_fields("absent=2 connected=1");
     assert_true(d.has_condition[CONDITION_DUPLICATE_NODE]);
     tell_fields("duplicate=none absent=2 connected=1");
+    assert_false(d.has_condition[CONDITION_DUPLICATE_NODE]);
+}
+
+TEST(report_of_a_duplicate_that_lacks_an_address_raises_no_warning)
+{
+    tell_fields("duplicate=1 from=192.0.2.7");
+    tell_fields("duplicate=1 connected_from=192.0.2.1");
     assert_false(d.has_condition[CONDITION_DUPLICATE_NODE]);
 }
 

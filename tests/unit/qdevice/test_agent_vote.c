@@ -106,6 +106,23 @@ TEST(ack_for_a_previous_ring_is_confirmed_but_not_cast)
     agent_driver_fini(&d);
 }
 
+/* While the device waits, votequorum shows the previous ring's quorum, and a rival may get the vote. */
+TEST(ack_for_a_previous_ring_does_not_prolong_the_wait_in_a_new_ring)
+{
+    uint64_t until_ms;
+
+    granted(OURS);
+    until_ms = d.until_ms;
+    agent_driver_reconnect(&d);
+    agent_driver_nodelist(&d, "1", 12);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    agent_driver_pass_answered(&d, until_ms - d.now_ms - 1);
+    assert_int_equal(d.cast, AGENT_CAST_NOTHING);
+    agent_driver_pass_answered(&d, 1);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+    agent_driver_fini(&d);
+}
+
 /* While the device casts nothing, votequorum keeps the old ring's quorum, so that state must expire too. */
 TEST(wait_for_a_decision_on_a_new_ring_is_bounded_by_the_lease)
 {
@@ -585,6 +602,7 @@ TEST(shutdown_withdraws_the_vote_before_disconnecting)
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "NO");
     assert_string_equal(agent_driver_cast_done(&d), "CLEAN_SHUTDOWN; STOP");
     assert_string_equal(agent_driver_quorum(&d, false), "");
+    assert_int_equal(agent_deadline_ms(d.agent), AGENT_NEVER);
     agent_driver_fini(&d);
 }
 
@@ -619,6 +637,16 @@ TEST(shutdown_completes_at_once_if_corosync_is_gone)
     d.hold_casts = true;
     agent_driver_event(&d, AGENT_EV_SHUTDOWN);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_CORE_LOST), "CLOSE; STOP");
+    agent_driver_fini(&d);
+}
+
+TEST(stopped_device_does_not_act_on_a_late_first_ring)
+{
+    agent_driver_init(&d, OURS);
+    agent_driver_config(&d);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "STOP");
+    assert_string_equal(agent_driver_nodelist(&d, "1,2", 8), "");
+    assert_false(d.joined);
     agent_driver_fini(&d);
 }
 
@@ -683,6 +711,16 @@ TEST(corosync_hang_shorter_than_the_lease_keeps_the_vote)
     agent_driver_pass(&d, 2000);
     assert_string_equal(agent_driver_core_hung(&d, false), "RESOLVE a");
     assert_int_equal(d.cast, AGENT_CAST_YES);
+    agent_driver_fini(&d);
+}
+
+TEST(answer_from_a_corosync_that_never_hung_does_not_restart_the_wait_for_the_first_vote)
+{
+    agent_driver_init(&d, OURS);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    assert_string_equal(agent_driver_resolved(&d, 0), "NO");
+    assert_string_equal(agent_driver_core_hung(&d, false), "");
     agent_driver_fini(&d);
 }
 

@@ -250,4 +250,5 @@ TEST(forced_flag_is_reported_until_the_arbiter_decides)
     assert_true(d.state.forced);
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
     assert_false(d.state.forced);
+    assert_int_equal(agent_driver_logged(&d, "no longer forced"), 1);
 }

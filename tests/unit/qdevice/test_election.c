@@ -223,10 +223,15 @@ TEST(promise_is_released_only_after_the_elected_node_has_cast_no)
 
 TEST(node_stops_being_elected_when_its_corosync_exits)
 {
-    wait_for_election();
-    agent_driver_core_ended(&d[1]);
-    assert_false(is_elected(1));
-    assert_int_equal(d[1].multicast_count, 0);
+    for (int is_alone = 0; is_alone <= 1; is_alone++) {
+        set_up(state);
+        wait_for_election();
+        if (is_alone)
+            set_ring(false);
+        agent_driver_core_ended(&d[1]);
+        assert_false(is_elected(1));
+        assert_int_equal(d[1].multicast_count, 0);
+    }
 }
 
 /* ---- stopping ---- */
@@ -289,6 +294,19 @@ TEST(handover_at_shutdown_times_out)
     assert_false(d[1].stopped);
     pass(1);
     assert_true(d[1].stopped);
+}
+
+/* A release that is lost with the process would keep the peer from voting until this node returns. */
+TEST(shutdown_waits_until_the_peer_has_seen_the_release_of_its_promise)
+{
+    wait_for_election();
+    d[1].config.without_arbiter_s = 0;
+    agent_driver_config(&d[1]);
+    agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
+    assert_false(d[1].stopped);
+    settle();
+    assert_true(d[1].stopped);
+    assert_false(status(2).promised);
 }
 
 TEST(handover_gets_its_full_time_if_the_lease_has_ended_just_before_the_shutdown)
@@ -397,6 +415,17 @@ TEST(node_that_loses_its_elected_status_casts_no_immediately)
     assert_int_equal(d[1].cast, AGENT_CAST_NO);
 }
 
+TEST(node_that_withdraws_an_unanswered_proposal_goes_on_waiting_for_the_arbiter)
+{
+    disk_fails[2] = true;
+    wait_for_election();
+    reach_arbiter(1);
+    set_ring(false);
+    d[1].config.without_arbiter_s = 0;
+    agent_driver_config(&d[1]);
+    assert_int_equal(d[1].cast, AGENT_CAST_NOTHING);
+}
+
 TEST(correcting_the_node_list_unblocks_the_election)
 {
     d[2].nodes[0].node_id = 3;
@@ -407,6 +436,14 @@ TEST(correcting_the_node_list_unblocks_the_election)
     assert_true(status(2).election_is_blocked);
     settle();
     assert_false(status(2).election_is_blocked);
+}
+
+TEST(status_says_which_device_is_missing_from_the_process_group)
+{
+    tell_group(); /* the peer has not spoken since */
+    assert_non_null(strstr(status(1).without_arbiter, "the other node's device is not running"));
+    agent_driver_event(&d[1], AGENT_EV_GROUP);
+    assert_non_null(strstr(status(1).without_arbiter, "this device has not joined"));
 }
 
 TEST(election_ends_if_the_peer_votes_without_taking_part)
@@ -552,6 +589,38 @@ TEST(malformed_election_messages_are_ignored_and_logged_once)
     proposal[10] = 0x80;
     receive(2, proposal, 42);
     assert_int_equal(d[2].storing.promise, UINT64_C(0x8000000000000007));
+}
+
+static const char *receive_from(uint32_t id, uint32_t sender, struct agent_driver_multicast message)
+{
+    struct agent_event event = {.type = AGENT_EV_GROUP_MESSAGE,
+                                .u.group_message = {sender, {message.bytes, message.size}}};
+
+    return agent_driver_step(&d[id], &event);
+}
+
+TEST(only_the_partner_can_release_a_promise)
+{
+    struct agent_driver_multicast release;
+
+    wait_for_election();
+    d[1].config.without_arbiter_s = 0;
+    agent_driver_config(&d[1]);
+    release = d[1].multicasts[0];
+    receive_from(2, 3, release);
+    assert_true(status(2).promised);
+    receive_from(2, 1, release);
+    assert_false(status(2).promised);
+}
+
+/* The process group delivers each message to its sender too. */
+TEST(end_of_a_lease_is_stored_only_from_the_message_of_another_node)
+{
+    struct agent_driver_multicast lease_has_ended = {.bytes = {[0] = 2, [41] = 7}, .size = 42};
+
+    assert_string_equal(receive_from(1, 1, lease_has_ended), "");
+    receive_from(1, 3, lease_has_ended);
+    assert_true(wire_numbers_have(&d[1].storing.ended, 7));
 }
 
 /* Records each message of an election and a handover, and replays it at each step of a new election. */
