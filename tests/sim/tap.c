@@ -387,7 +387,7 @@ static void test_mutations(bool is_short)
     test_mutation("pruned_before_withdrawal", 1000, false);
     test_mutation("pruned_before_extended_end", 1000, false);
     test_mutation("echo_pacing", 200, false);
-    test_mutation("lease_end", 200, false);
+    test_mutation("lease_end", 1000, false);
     test_mutation("stale_ring", 200, false);
     test_mutation("hung_core", 400, false);
     test_mutation("hung_vote", 400, false);
