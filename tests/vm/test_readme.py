@@ -64,11 +64,8 @@ def start_service(nodes):
         """<nvpair id="b" name="state" value="/run/resource-agents/Dummy-service.state"/>"""
         "</instance_attributes></primitive>'"
     )
-    holds(
-        "a resource runs",
-        lambda: "is running on" in nodes[0].run("crm_resource -r service --locate")[1],
-        lambda: nodes[0].run("crm_mon -1")[1],
-    )
+    # crm_resource --locate would not do, because it says "is running" as soon as the start has begun.
+    nodes[0].wait_says("crm_mon -1", "service.*Started")
 
 
 def join(readme, nodes, codes=None, after_su=False):
