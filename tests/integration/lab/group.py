@@ -18,16 +18,13 @@ from typing import Any
 from . import certs
 from .arbiter import ARBITER_NUMBER, Arbiter
 from .cluster import Cluster, Lab, Node
-from .host import Process, Result
+from .host import PROMPT, Process, Result
 from .net import Wires
 from .wait import check, wait_for
 
 _READY_S = 20
 _SETTINGS = ["--heartbeat-interval=25", "--election-timeout=500", "--auto-compaction-retention=5m", "--pre-vote"]
 """As in docs/howto/several-arbiters.md."""
-_PROMPT = ["/bin/sh", "-c", '(echo -10 >/proc/self/autogroup) 2>/dev/null; exec nice -n -10 "$@"', "sh"]
-"""In real life these programs do not share two processors with eight other scenarios. Where the kernel schedules by
-session, only the session's priority counts."""
 
 
 class Member:
@@ -46,7 +43,7 @@ class Member:
         cluster = ",".join(f"{one.host.name}={one.peer_url}" for one in self.group.members)
         self.process = self.host.start(
             [
-                *_PROMPT,
+                *PROMPT,
                 "/usr/bin/etcd",
                 f"--name={self.host.name}",
                 f"--data-dir={self.group.data_dir}",
@@ -78,7 +75,7 @@ class GroupArbiter(Arbiter):
         host = group.lab.host(f"a{index}", {"arb": self.number, "arb2": self.number})
         certs.install_arbiter(host, group.lab.certificates)
         super().__init__(group.lab, host, "ours", ["-S", "etcd=" + "+".join(one.url for one in group.members)])
-        self.wrapper = list(_PROMPT)
+        self.wrapper = list(PROMPT)
 
     @property
     def address(self) -> str:

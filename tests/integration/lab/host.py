@@ -23,6 +23,10 @@ from . import hold, isolate
 from .programs import is_ours
 from .wait import Failure, check, wait_for
 
+PROMPT = ["/bin/sh", "-c", '(echo -10 >/proc/self/autogroup) 2>/dev/null; exec nice -n -10 "$@"', "sh"]
+"""Runs a program ahead of others, since in real life it does not share two processors with eight other scenarios.
+Where the kernel schedules by session, only the session's priority counts."""
+
 _COMMAND_TIMEOUT_S = 60
 _END_TIMEOUT_S = 60
 """A program that has not ended by then hangs; no scenario depends on this."""

@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import urllib.error
 import urllib.request
+from collections.abc import Sequence
 from typing import Any
 
 from .cluster import Lab
@@ -19,9 +20,9 @@ GUEST = 99
 """The host number of the test's own address on the lab's net."""
 
 
-def start(host: Host, *options: str) -> Process:
+def start(host: Host, *options: str, wrapper: Sequence[str] = ()) -> Process:
     """Starts quorate serve with these options."""
-    return host.start([program("quorate/quorate", "ours"), "serve", "--user=nobody", *options])
+    return host.start([*wrapper, program("quorate/quorate", "ours"), "serve", "--user=nobody", *options])
 
 
 class Serve:

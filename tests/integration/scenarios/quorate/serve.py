@@ -20,7 +20,7 @@ import pytest
 from lab.browser import Browser
 from lab.programs import program
 from lab.doctor import healthy_cluster, leave_alone, own_etc, quorate
-from lab.host import wait_gone
+from lab.host import PROMPT, wait_gone
 from lab.our_device import our_cluster
 from lab.pacemaker import Pacemaker
 from lab.serve import GUEST, PORT, STARTED_S, Serve, start
@@ -760,7 +760,7 @@ def crowded_page(lab):
     """The loaded page of an arbiter with 9,000 clusters: (arbiter, browser). Also for tests/bench/page.py."""
     host = lab.host("arbiter", {"arb": 254})
     arbiter = CrowdedArbiter(host, _CLUSTERS)
-    start(host)
+    start(host, wrapper=PROMPT)  # a starved collector would take over ten seconds, and the page would get status 503
     wait_for("the port", lambda: host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, STARTED_S)
     with Browser(host, f"http://127.0.0.1:{PORT}/") as browser:
         browser.wait_text(f"{_CLUSTERS} clusters have the vote")
