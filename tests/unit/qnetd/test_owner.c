@@ -316,6 +316,18 @@ TEST(release_is_repeated_until_etcd_confirms_it)
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "write@0 owner 1 []");
 }
 
+/*
+ * Nothing is acquired afterwards, because the allocator would reuse the released cluster's memory, and so
+ * hide a dangling pointer. With such a pointer, finish() frees the cluster twice.
+ */
+TEST(released_cluster_is_forgotten)
+{
+    own();
+    step((struct owner_event){.type = OWNER_EV_FORGET, .record = bytes("-")});
+    assert_string_equal(written(OWNER_DONE, 13, 0, ""), "");
+    assert_string_equal(persist("a", 1), "");
+}
+
 TEST(cluster_can_be_reacquired_while_its_release_is_in_flight)
 {
     own();
