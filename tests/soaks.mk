@@ -39,7 +39,7 @@ soak-model: ## spin searches the models of the extended lease, the election, sta
 	@.ci/packages build model
 	@tests/sim/model/check.sh
 
-soak-mutants: test-build ## one-line bugs in the voting rules, which the fast tests must catch (FILES=...): 20 minutes
+soak-mutants: test-build ## one-line bugs in the voting rules, which the fast tests must catch (FILES=...): 12 minutes
 	@$(SCRIPT_ENV) tests/mutants/run.py --jobs $(JOBS) $(FILES)
 
 soak-fuzz: ## each fuzz target for ten minutes (MINUTES=...): two hours
