@@ -417,13 +417,13 @@ static json_t *served_clusters(const struct arbiter_facts *arbiter)
     return array;
 }
 
-/* Splits the remedy at each WORDS_MARK, into an array in which prose and commands alternate. */
-static json_t *remedy_parts(const struct remedy *remedy)
+/* Splits a text at each WORDS_MARK, into an array in which prose and commands alternate. */
+static json_t *parts(const char *marked)
 {
     json_t *array = json_array();
 
-    for (const char *start = remedy->text, *end;; start = end + 1) {
-        char plain[4 * sizeof(remedy->text)];
+    for (const char *start = marked, *end;; start = end + 1) {
+        char plain[4 * FACTS_WHY_SIZE];
 
         end = strchrnul(start, WORDS_MARK);
         printable_text(start, (size_t)(end - start), plain, sizeof(plain));
@@ -431,6 +431,36 @@ static json_t *remedy_parts(const struct remedy *remedy)
         if (*end == '\0')
             return array;
     }
+}
+
+/* Returns the remedy's paragraphs and steps. It takes a copy, because it cuts the text into lines. */
+static json_t *remedy_blocks(struct remedy remedy)
+{
+    json_t *array = json_array();
+    char *rest = NULL;
+
+    for (const char *line = strtok_r(remedy.text, "\n", &rest); line != NULL;
+         line = strtok_r(NULL, "\n", &rest)) {
+        struct step_label label = words_step_label(line);
+        json_t *object = json_object();
+
+        q_json_set(&object, "step", label.number != 0 ? json_integer(label.number) : json_null());
+        q_json_set(&object, "parts", parts(line + label.length));
+        q_json_append(&array, object);
+    }
+    return array;
+}
+
+static void set_remedy(json_t **object, const struct remedy *remedy)
+{
+    char one_line[sizeof(remedy->text)] = "";
+
+    SAY(one_line, "%s", remedy->text);
+    for (char *at = one_line; (at = strchr(at, '\n')) != NULL;)
+        *at = ' ';
+    q_json_set(object, "remedy", text(one_line));
+    q_json_set(object, "remedy_parts", parts(one_line));
+    q_json_set(object, "remedy_blocks", remedy_blocks(*remedy));
 }
 
 static json_t *all_findings(const struct findings *findings, const struct headline *top)
@@ -454,8 +484,7 @@ static json_t *all_findings(const struct findings *findings, const struct headli
         q_json_set(&object, "what", text(f->what));
         q_json_set(&object, "evidence", text(f->evidence));
         q_json_set(&object, "details", text(details));
-        q_json_set(&object, "remedy", text(f->remedy.text));
-        q_json_set(&object, "remedy_parts", remedy_parts(&f->remedy));
+        set_remedy(&object, &f->remedy);
         q_json_set(&object, "action", text(actions[f->remedy.action]));
         q_json_append(&array, object);
     }

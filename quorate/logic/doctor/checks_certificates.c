@@ -6,6 +6,8 @@
 #include "common/base/expiry.h"
 #include "quorate/logic/doctor/checks.h"
 
+#define MIGRATION_COPY "/var/backups/corosync-qnetd-before-quorate.tar"
+
 #define CLOCK_OFFSET_MAX_S 60
 
 bool check_node_store(const struct facts *facts, struct finding *f)
@@ -30,18 +32,22 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
     if (store->contents.is_unsuitable) {
         SAY(f->what, "The arbiter's certificates in %s do not meet Quorate's requirements.",
             store->directory);
-        remedy_add(f, "If the arbiter's own certificate is the cause, run `corosync-qnetd-certutil --renew`. "
-                      "If the CA is, run `corosync-qnetd-certutil --roll-over begin` and "
-                      "`corosync-qnetd-certutil --roll-over finish --force`, which locks out every node, and "
-                      "then invite all nodes again. With an external CA, import new certificates instead.");
+        remedy_add(f, "With an external CA, import new certificates. Otherwise, if the arbiter's own "
+                      "certificate is the cause, run `corosync-qnetd-certutil --renew`.");
+        remedy_branch(f, "If the CA is the cause, replace it. That locks out every node until step 3:");
+        remedy_step(f, "Here, run `corosync-qnetd-certutil --roll-over begin`.");
+        remedy_step(f, "Here, run `corosync-qnetd-certutil --roll-over finish --force`.");
+        remedy_step(f, "Invite all nodes again.");
         return true;
     }
     SAY(f->what, "The arbiter's certificates in %s are missing or damaged.", store->directory);
     remedy_add(f, "If you have a backup, run `quorate restore FILE --replace`.");
-    if (!facts->arbiter.has_data_dir)
-        remedy_add(f, "Otherwise look for the copy from the migration, "
-                      "/var/backups/corosync-qnetd-before-quorate.tar. Unpack it with `tar -xPf FILE`, "
-                      "restart the arbiter, and repeat any later revocations, which the copy lacks.");
+    if (!facts->arbiter.has_data_dir) {
+        remedy_branch(f, "Otherwise, if the migration has left the copy " MIGRATION_COPY ":");
+        remedy_step(f, "Here, run `tar -xPf " MIGRATION_COPY "`.");
+        remedy_step(f, "Here, run `systemctl restart corosync-qnetd`.");
+        remedy_step(f, "Repeat any later revocations, which the copy lacks.");
+    }
     remedy_add(f, "A new CA would lock out every node: only as a last resort, run "
                   "`corosync-qnetd-certutil -i`, and then invite all nodes again.");
     return true;

@@ -291,16 +291,16 @@ bool check_purge_interrupted(const struct facts *facts, struct finding *f)
     if (facts_is_arbiter(facts))
         remedy_add(f,
                    "If you have replaced the CA since then, delete the arbiter's copy without unpacking it.");
-    remedy_add(f, "To put back what is missing, run `tar -xPf %s --skip-old-files`.", copy.text);
+    remedy_step(f, "To put back what is missing, run `tar -xPf %s --skip-old-files`.", copy.text);
     /* That keeps a file which a full disk or a power cut has truncated while it was being put back. */
-    remedy_add(f,
-               "If `tar -dPf %s` then lists a file that you have not changed since, that file is damaged: "
-               "delete it, and unpack again.",
-               copy.text);
+    remedy_step(f,
+                "If `tar -dPf %s` then lists a file that you have not changed since, that file is damaged: "
+                "delete it, and unpack again.",
+                copy.text);
     if (has_arbiters_copy(facts))
-        remedy_add(f, "Delete the copy only once `corosync-qnetd-certutil --list` can load the CA.");
+        remedy_step(f, "Once `corosync-qnetd-certutil --list` can load the CA, delete the copy.");
     else
-        remedy_add(f, "Then delete the copy.");
+        remedy_step(f, "Delete the copy.");
     for (size_t i = 1; i < FACTS_PURGE_COPIES_MAX && facts->purge_copies[i][0] != '\0'; i++)
         remedy_add(f, "Do the same with %s.", facts->purge_copies[i]);
     return true;

@@ -230,10 +230,13 @@ bool check_not_encrypted(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "The nodes talk to each other in plain text: anyone on their network can read the traffic "
                  "and pose as a node. Any user of a node can pose as one too, and take over the cluster.");
-    remedy_add(f, "Make a key with `corosync-keygen`, and copy /etc/corosync/authkey to all nodes. Then plan "
-                  "an outage: stop corosync on all nodes, set transport: knet, crypto_cipher: aes256 and "
-                  "crypto_hash: sha256 in the totem section, and start it again.");
-    remedy_act(facts, REMEDY_STOP_CLUSTER, f);
+    remedy_add(f, "Plan an outage, and then:");
+    remedy_step(f, "On one node, make a key with `corosync-keygen`.");
+    remedy_step(f, "Copy /etc/corosync/authkey from there to all nodes.");
+    remedy_edit_steps(facts, REMEDY_STOP_CLUSTER,
+                      "Set transport: knet, crypto_cipher: aes256 and crypto_hash: sha256 in the totem "
+                      "section of corosync.conf.",
+                      f);
     return true;
 }
 

@@ -25,7 +25,7 @@ static bool has_device(const struct node_facts *node)
 bool check_two_node_with_device(const struct facts *facts, struct finding *f)
 {
     const struct config_file_facts *file = &facts->file;
-    struct words names = words_nodes(&facts->core, has_device);
+    struct words names = words_nodes(&facts->core, has_device), edit = {0};
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
 
     /* This happens when a file from before `quorate join` is reloaded, because the device keeps running. */
@@ -41,9 +41,9 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
             "This node runs with two_node, and %s with a quorum device: after a network split, both "
             "partitions of the cluster can keep running.",
             names.text);
-        remedy_add(f, "Copy corosync.conf from %s, without two_node.", names.text);
-        remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
-        remedy_add(f, "Then run `systemctl enable --now corosync-qdevice` here.");
+        SAY(edit.text, "Copy corosync.conf from %s, without two_node.", names.text);
+        remedy_edit_steps(facts, REMEDY_EDIT_AND_RELOAD, edit.text, f);
+        remedy_step(f, "Here, run `systemctl enable --now corosync-qdevice`.");
         return true;
     }
     if (file->value[CONF_TWO_NODE][0] == '\0' || strcmp(file->value[CONF_TWO_NODE], "0") == 0 ||
@@ -75,10 +75,9 @@ bool check_two_node_with_more_nodes(const struct facts *facts, struct finding *f
         "This node runs with two_node in a cluster of %" PRIu32 " nodes: if it is cut off, it keeps quorum, "
         "and can cause split brain or fence the others.",
         listed);
-    remedy_add(f,
-               "While more than half of the nodes are online, remove the two_node line from corosync.conf.");
-    remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
-    remedy_add(f, "Afterwards, check each node with `corosync-quorumtool`.");
+    remedy_add(f, "While more than half of the nodes are online:");
+    remedy_edit_steps(facts, REMEDY_EDIT_AND_RELOAD, "Remove the two_node line from corosync.conf.", f);
+    remedy_step(f, "On each node, check the result with `corosync-quorumtool`.");
     return true;
 }
 

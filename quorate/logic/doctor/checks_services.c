@@ -300,17 +300,18 @@ static uint32_t needed_wait_s(const struct facts *facts, uint32_t watchdog_s, ui
     return sbd_fence_wait_s(sync_timeout_ms(facts) + late_s * 1000, watchdog_s);
 }
 
-static void say_sbd_timeouts(const struct facts *facts, uint32_t watchdog_s, uint32_t token_ms,
-                             struct finding *f)
+static struct words advise_sbd_timeouts(const struct facts *facts, uint32_t watchdog_s, uint32_t token_ms)
 {
     const char *file = facts->services.watchdog_file;
+    struct words advice = {0};
 
-    remedy_add(f,
-               "Set SBD_WATCHDOG_TIMEOUT=%" PRIu32
-               " in %s on all nodes, and Pacemaker's %s-watchdog-timeout to %" PRIu32
-               ". That takes effect when the cluster is next started.",
-               watchdog_s, file[0] != '\0' ? file : "/etc/default/sbd", option_prefix(facts),
-               needed_wait_s(facts, watchdog_s, token_ms));
+    SAY(advice.text,
+        "Set SBD_WATCHDOG_TIMEOUT=%" PRIu32
+        " in %s on all nodes, and Pacemaker's %s-watchdog-timeout to %" PRIu32
+        ". That takes effect when the cluster is next started.",
+        watchdog_s, file[0] != '\0' ? file : "/etc/default/sbd", option_prefix(facts),
+        needed_wait_s(facts, watchdog_s, token_ms));
+    return advice;
 }
 
 bool check_sbd_watchdog(const struct facts *facts, struct finding *f)
@@ -323,7 +324,7 @@ bool check_sbd_watchdog(const struct facts *facts, struct finding *f)
         "SBD's watchdog may reset this node while corosync still waits for the arbiter: that takes up to "
         "%" PRIu32 " ms, and the watchdog fires after %" PRIu32 " s.",
         sync_ms, facts->services.watchdog_s);
-    say_sbd_timeouts(facts, watchdog_s, facts->core.ring.token_ms, f);
+    remedy_add(f, "%s", advise_sbd_timeouts(facts, watchdog_s, facts->core.ring.token_ms).text);
     remedy_add(f, "corosync-qnetd(8), section SBD, has shorter times that fit together.");
     return true;
 }
@@ -418,6 +419,7 @@ void say_longer_token(const struct facts *facts, uint32_t token_ms, struct findi
     uint32_t count = facts_count_configured(&facts->core);
     uint64_t effective_ms = (uint64_t)token_ms + (count > 2 ? count - 2 : 0) * TOKEN_COEFFICIENT_MS;
     uint32_t watchdog_s = token_ms / 1000 + 1;
+    struct words edit = {0};
 
     if (has_ha && effective_ms > PROXMOX_TOKEN_MS_MAX) {
         remedy_add(f,
@@ -426,15 +428,16 @@ void say_longer_token(const struct facts *facts, uint32_t token_ms, struct findi
                    PROXMOX_TOKEN_MS_MAX);
         return;
     }
-    remedy_add(f, "If you cannot, set token: %" PRIu32 " in the totem section of corosync.conf.", token_ms);
+    SAY(edit.text, "Set token: %" PRIu32 " in the totem section of corosync.conf.", token_ms);
     if (has_ha && facts_device_is_configured(facts) &&
         effective_ms * 11 / 5 + sync_timeout_ms(facts) > PROXMOX_USABLE_MS)
-        remedy_add(f, "For HA's watchdog, also set sync_timeout: %d in quorum.device.", PROXMOX_VOTE_MS);
-    remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
+        SAY(edit.text, " For HA's watchdog, also set sync_timeout: %d in quorum.device.", PROXMOX_VOTE_MS);
+    remedy_add(f, "If you cannot, raise the token timeout:");
     if (has_diskless_sbd(facts) && report->watchdog_s < watchdog_s) {
-        remedy_add(f, "SBD has to wait as long, so change it first.");
-        say_sbd_timeouts(facts, watchdog_s, token_ms, f);
+        remedy_step(f, "%s", advise_sbd_timeouts(facts, watchdog_s, token_ms).text);
+        remedy_step(f, "Wait until the cluster has been restarted, because SBD must allow the new timeout.");
     }
+    remedy_edit_steps(facts, REMEDY_EDIT_AND_RELOAD, edit.text, f);
 }
 
 enum absence absence_of_service(const struct facts *facts, enum check_id check, const char *name)

@@ -1,36 +1,80 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/doctor/finding.h"
 
+#include <string.h>
+
+#define STOP_HA                                                                                              \
+    "Before an outage, stop pve-ha-lrm and then pve-ha-crm on all nodes, or the watchdog resets them."
+
 const char *const daemon_names[DAEMON_COUNT] = {
     [DAEMON_CORE] = "corosync", [DAEMON_DEVICE] = "qdevice", [DAEMON_ARBITER] = "qnetd"};
+
+/* Returns the number of the step with which the remedy ends, or 0 if it ends with a paragraph. */
+static unsigned last_step(const struct remedy *remedy)
+{
+    const char *newline = strrchr(remedy->text, '\n');
+
+    return words_step_label(newline != NULL ? newline + 1 : remedy->text).number;
+}
+
+static void separate(struct remedy *remedy, const char *separator)
+{
+    if (remedy->text[0] != '\0')
+        SAY(remedy->text, "%s", separator);
+}
 
 void remedy_add(struct finding *f, const char *format, ...)
 {
     va_list arguments;
 
-    if (f->remedy.text[0] != '\0')
-        SAY(f->remedy.text, " ");
+    separate(&f->remedy, last_step(&f->remedy) != 0 ? "\n" : " ");
+    va_start(arguments, format);
+    words_vadd(f->remedy.text, sizeof(f->remedy.text), format, arguments);
+    va_end(arguments);
+}
+
+void remedy_branch(struct finding *f, const char *format, ...)
+{
+    va_list arguments;
+
+    separate(&f->remedy, "\n");
+    va_start(arguments, format);
+    words_vadd(f->remedy.text, sizeof(f->remedy.text), format, arguments);
+    va_end(arguments);
+}
+
+void remedy_step(struct finding *f, const char *format, ...)
+{
+    unsigned number = last_step(&f->remedy) + 1;
+    va_list arguments;
+
+    separate(&f->remedy, "\n");
+    SAY(f->remedy.text, "%u. ", number);
     va_start(arguments, format);
     words_vadd(f->remedy.text, sizeof(f->remedy.text), format, arguments);
     va_end(arguments);
 }
 
 /*
- * Appends the instructions for Proxmox VE, where the shared file can be edited only with quorum. Without
- * quorum, the user has to edit the node's own file, unless the finding is mere advice that can wait.
+ * On Proxmox VE, the shared file can be edited only with quorum. Without quorum, the user has to edit the
+ * node's own file, unless the finding is mere advice that can wait.
  */
+static const char *where_to_edit_on_proxmox(const struct facts *facts, const struct finding *f)
+{
+    if (facts->core.quorate || f->severity == SEVERITY_ADVICE)
+        return "Edit only " PROXMOX_FILE ", on one node, and raise its config_version.";
+    return "Without quorum you can edit only " PROXMOX_OWN_FILE
+           ". Raise its config_version, and copy it to " PROXMOX " when quorum is back.";
+}
+
 static void act_on_proxmox(const struct facts *facts, enum remedy_action action, struct finding *f)
 {
     if (action == REMEDY_RELOAD)
         remedy_add(f, "Run `corosync-cfgtool -R`.");
-    else if (facts->core.quorate || f->severity == SEVERITY_ADVICE)
-        remedy_add(f, "Edit only " PROXMOX_FILE ", on one node, and raise its config_version.");
     else
-        remedy_add(f, "Without quorum you can edit only " PROXMOX_OWN_FILE
-                      ". Raise its config_version, and copy it to " PROXMOX " when quorum is back.");
+        remedy_add(f, "%s", where_to_edit_on_proxmox(facts, f));
     if (action == REMEDY_STOP_CLUSTER && facts->services.watchdog == WATCHDOG_PROXMOX)
-        remedy_add(f, "Before an outage, stop pve-ha-lrm and then pve-ha-crm on all nodes, or the watchdog "
-                      "resets them.");
+        remedy_add(f, STOP_HA);
 }
 
 void remedy_act(const struct facts *facts, enum remedy_action action, struct finding *f)
@@ -41,6 +85,26 @@ void remedy_act(const struct facts *facts, enum remedy_action action, struct fin
     else if (action == REMEDY_RELOAD || action == REMEDY_EDIT_AND_RELOAD)
         remedy_add(
             f, "Make sure that all nodes have the same file, then run `corosync-cfgtool -R` on one of them.");
+}
+
+void remedy_edit_steps(const struct facts *facts, enum remedy_action action, const char *edit,
+                       struct finding *f)
+{
+    f->remedy.action = action;
+    if (facts->proxmox.is_here) {
+        remedy_step(f, "%s %s", edit, where_to_edit_on_proxmox(facts, f));
+    } else {
+        remedy_step(f, "%s", edit);
+        remedy_step(f, "Make sure that all nodes have the same file.");
+    }
+    if (action == REMEDY_EDIT_AND_RELOAD && !facts->proxmox.is_here)
+        remedy_step(f, "On one node, run `corosync-cfgtool -R`.");
+    if (action != REMEDY_STOP_CLUSTER)
+        return;
+    if (facts->services.watchdog == WATCHDOG_PROXMOX)
+        remedy_step(f, STOP_HA);
+    remedy_step(f, "Stop corosync on all nodes.");
+    remedy_step(f, "Start the cluster again.");
 }
 
 struct words finding_id(const struct finding *f)

@@ -46,7 +46,8 @@ enum remedy_action {
 
 struct remedy {
     enum remedy_action action;
-    char text[FACTS_WHY_SIZE + 512];
+    /* Each paragraph is a line, and so is each step of a list, which begins with its number: "1. ". */
+    char text[4 * FACTS_WHY_SIZE];
 };
 
 struct finding {
@@ -80,11 +81,27 @@ struct finding {
     bool is_outage; /* services are down, or about to be */
 };
 
-/* Adds whole sentences to the remedy. Backticks enclose a command, as in words_add(). */
+/*
+ * Adds whole sentences to the remedy. Backticks enclose a command, as in words_add(). After a step, they end
+ * the list, and begin a paragraph.
+ */
 void remedy_add(struct finding *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Like remedy_add(), but always begins a paragraph. Use it for each branch of a choice. */
+void remedy_branch(struct finding *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/*
+ * Adds a step to a numbered list, or begins a list. Use it for a sequence of three or more actions. A step
+ * has one action, with its host and its command, and any condition comes first.
+ */
+void remedy_step(struct finding *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Sets the remedy's action, and appends instructions for that action on this platform. */
 void remedy_act(const struct facts *facts, enum remedy_action action, struct finding *f);
+
+/* Like remedy_act(), for an edit that is part of a list. `edit` is a sentence that says what to change. */
+void remedy_edit_steps(const struct facts *facts, enum remedy_action action, const char *edit,
+                       struct finding *f);
 
 /* Returns the check and its subject as arguments for quorate silence: "node_missing n2". */
 struct words finding_id(const struct finding *f);

@@ -308,18 +308,21 @@ static void say_how_to_recover(const struct facts *facts, const struct service *
     struct shell_word name = shell_word(issue->name);
 
     if (facts->proxmox.is_here) {
-        remedy_add(f,
-                   "Fix the cause, which the guest's task log shows. Then run `ha-manager set %s --state "
-                   "disabled`, and start the guest again.",
-                   name.text);
+        remedy_step(f, "Fix the cause, which the guest's task log shows.");
+        remedy_step(f, "Run `ha-manager set %s --state disabled`.", name.text);
+        remedy_step(f, "Start the guest again.");
         SAY(f->short_remedy, "Look at the guest's task log.");
-    } else {
-        remedy_add(f,
-                   "Run `crm_mon -1rf` to see the failure. Fix its cause, and then run `crm_resource "
-                   "--cleanup -r %s`.",
-                   name.text);
-        SAY(f->short_remedy, "Run `crm_mon -1rf` to see the failure.");
+        if (issue->cause == CAUSE_BANNED)
+            SAY(f->short_remedy, " `quorate doctor` here says how to clean the failure up.");
+        return;
     }
+    remedy_step(f, "Run `crm_mon -1rf` to see the failure.");
+    remedy_step(f, "Fix its cause.");
+    remedy_step(f, "Run `crm_resource --cleanup -r %s`.", name.text);
+    SAY(f->short_remedy, "Run `crm_mon -1rf` to see the failure.");
+    /* This warning lasts until the failure is cleaned up, so a notification has to say how. */
+    if (issue->cause == CAUSE_BANNED)
+        SAY(f->short_remedy, " Fix its cause, and then run `crm_resource --cleanup -r %s`.", name.text);
 }
 
 static void say_no_manager(const struct facts *facts, struct finding *f)
@@ -537,11 +540,6 @@ bool check_service_failing(const struct facts *facts, struct finding *f)
         SAY(f->what, "%s has failed several times on %s, most recently within the last hour.",
             words_name(issue->name).text, node_of(facts, issue));
     say_how_to_recover(facts, issue, f);
-    /* Put the whole remedy into notifications, because this warning lasts until the failure is cleaned up. */
-    if (issue->cause == CAUSE_BANNED) {
-        f->short_remedy[0] = '\0';
-        SAY(f->short_remedy, "%s", f->remedy.text);
-    }
     return true;
 }
 

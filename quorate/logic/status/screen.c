@@ -211,7 +211,7 @@ static void put_findings(const struct findings *findings, const struct headline 
         text_append(out, "\nWhat to do:\n");
     for (unsigned i = 0; i < findings->problems; i++) {
         const struct finding *finding = &findings->list[i];
-        char text[4 * FACTS_WHY_SIZE];
+        char text[sizeof(finding->what) + sizeof(finding->evidence) + sizeof(finding->remedy.text)];
 
         if (i > 0 && (finding->severity != SEVERITY_PROBLEM || findings_is_surplus(findings, i)))
             continue;

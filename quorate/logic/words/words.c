@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -322,14 +323,22 @@ static void put_word(struct q_buf *out, const char *text, size_t length)
     }
 }
 
-void words_wrap(struct q_buf *out, const char *first, const char *text)
+struct step_label words_step_label(const char *line)
 {
-    size_t column = width(first, strlen(first));
-    size_t indent = column <= line_columns * 2 / 3 ? column : 4;
+    size_t digits = strspn(line, "0123456789");
+
+    if (digits == 0 || !text_starts_with(line + digits, ". "))
+        return (struct step_label){0};
+    return (struct step_label){(unsigned)strtoul(line, NULL, 10), digits + strlen(". ")};
+}
+
+/* Appends one line of a text, which may take several on the terminal. Returns where that line ends. */
+static const char *wrap_line(struct q_buf *out, const char *text, size_t column, size_t indent)
+{
     bool is_start = true;
 
-    text_append(out, "%s", first);
-    while (text[0] != '\0') {
+    indent += words_step_label(text).length;
+    while (text[0] != '\0' && text[0] != '\n') {
         size_t length = word_length(text);
         size_t columns = width(text, length);
 
@@ -341,9 +350,26 @@ void words_wrap(struct q_buf *out, const char *first, const char *text)
             column++;
         }
         put_word(out, text, length);
-        column = text[length] == '\n' ? line_columns : column + columns;
+        column += columns;
         is_start = false;
-        text += length + strspn(text + length, text[length] == '\n' ? "\n" : " ");
+        text += length + strspn(text + length, " ");
     }
     text_append(out, "\n");
+    return text;
+}
+
+void words_wrap(struct q_buf *out, const char *first, const char *text)
+{
+    size_t column = width(first, strlen(first));
+    size_t indent = column <= line_columns * 2 / 3 ? column : 4;
+
+    text_append(out, "%s", first);
+    for (;;) {
+        text = wrap_line(out, text, column, indent);
+        text += strspn(text, "\n");
+        if (text[0] == '\0')
+            return;
+        text_append(out, "%*s", (int)indent, "");
+        column = indent;
+    }
 }

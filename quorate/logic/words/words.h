@@ -124,10 +124,19 @@ void words_set_columns(unsigned columns);
 /* Sets the strings that words_wrap() puts around commands. They default to "", and are not copied. */
 void words_set_command_style(const char *before, const char *after);
 
+/* A line that begins like "3. " is a step of a numbered list. For any other line, both members are 0. */
+struct step_label {
+    unsigned number;
+    size_t length; /* includes the blank */
+};
+
+struct step_label words_step_label(const char *line);
+
 /*
  * Appends the text, wrapped to the terminal's width. The first line starts with `first`. The other lines are
  * indented by the same width, or by less on a narrow terminal. A newline in the text begins a new line, and
- * the blanks after it are kept. A command is never broken, even if it is longer than a line.
+ * the blanks after it are kept. The lines of a step are aligned after its number. A command is never broken,
+ * even if it is longer than a line.
  */
 void words_wrap(struct q_buf *out, const char *first, const char *text);
 
