@@ -226,6 +226,23 @@ void device_get_status(const struct device *device, struct agent_status *status)
 }
 
 /*
+ * Logs the first reason why this node lacks the vote. Of the later ones, it logs only that the node is stale.
+ * `quorate` needs that line to say which node has to start first, after this device has been stopped.
+ */
+static void log_why_not(struct device *device)
+{
+    struct agent_status status;
+    bool is_stale;
+
+    device_get_status(device, &status);
+    is_stale = !device->stopping && cause_read(status.cause).wait == WAIT_STALE;
+    if (device->logged_vote == LOGGED_WHY_NOT && !is_stale)
+        return;
+    event_log_vote(false, device->stopping ? EVENT_LOG_DEVICE_STOPPED : status.cause);
+    device->logged_vote = is_stale ? LOGGED_STALE : LOGGED_WHY_NOT;
+}
+
+/*
  * Writes to the event log when the vote that corosync has accepted changes, and why it changed. When a lease
  * ends, the voter may cast NO just before the agent notices. The reason is then logged separately, as soon as
  * the agent has one.
@@ -234,7 +251,6 @@ static void log_vote(void *context)
 {
     struct device *device = context;
     const struct supervisor *voter = &device->voter.supervisor;
-    struct agent_status status;
 
     if (!device->configured || !core_is_attached(device->core) ||
         (voter->report.accepted == AGENT_CAST_NOTHING && !voter->report.refused))
@@ -252,10 +268,8 @@ static void log_vote(void *context)
             event_log_vote(false, "");
             device->logged_vote = LOGGED_NO;
         }
-    } else if (device->logged_vote != LOGGED_WHY_NOT) {
-        device_get_status(device, &status);
-        event_log_vote(false, device->stopping ? EVENT_LOG_DEVICE_STOPPED : status.cause);
-        device->logged_vote = LOGGED_WHY_NOT;
+    } else if (device->logged_vote != LOGGED_STALE) {
+        log_why_not(device);
     }
 }
 
@@ -285,6 +299,8 @@ static void step(void *context, struct agent_event *event)
         one_step(device, &late);
     }
     device->stepping = false;
+    if (device->logged_vote == LOGGED_WHY_NOT) /* the reason can change without a report from the voter */
+        log_why_not(device);
     loop_timer_set(&device->timer, agent_deadline_ms(device->agent));
 }
 

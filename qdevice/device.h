@@ -70,7 +70,14 @@ struct device {
     bool has_reloaded;
     uint64_t instance;
     /* What the event log was last told about the vote. */
-    enum logged_vote { LOGGED_NOTHING, LOGGED_YES, LOGGED_FORCED, LOGGED_NO, LOGGED_WHY_NOT } logged_vote;
+    enum logged_vote {
+        LOGGED_NOTHING,
+        LOGGED_YES,
+        LOGGED_FORCED,
+        LOGGED_NO,
+        LOGGED_WHY_NOT,
+        LOGGED_STALE /* why not, and the reason is that other nodes may have newer data */
+    } logged_vote;
     bool stopping;
     bool is_leaving; /* at shutdown, tell the arbiter that the cluster no longer uses it */
     bool failed;     /* exit with status 1 */

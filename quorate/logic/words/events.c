@@ -84,6 +84,19 @@ const struct event *events_recall(const struct history *history, uint64_t number
     return events_get(history, number);
 }
 
+const struct event *events_latest(const struct history *history, enum event_kind kind, uint32_t node_id)
+{
+    const struct event *event;
+
+    if (history == NULL)
+        return NULL;
+    for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
+        if (event->kind == kind && event->node_id == node_id)
+            return event;
+    }
+    return NULL;
+}
+
 uint64_t events_first_of_day(const struct history *history, int64_t now_s)
 {
     uint64_t number = history->count > EVENTS_MAX ? history->count - EVENTS_MAX : 0;
@@ -256,6 +269,7 @@ static void explain_departure(const struct history *history, struct event *event
         event->is_planned = true;
     } else if (was_split_off(history, event)) {
         cause = "The network between the nodes had failed. Both sides still reached the arbiter.";
+        event->is_split = true;
     } else if (event->cause[0] == '\0' && fields_has_id(fields, "lost", event->node_id) &&
                !left_beside_shutdown(history, event, fields)) {
         cause = "It crashed or lost power, or the network failed.";
@@ -363,6 +377,8 @@ static struct event *read_quorum(struct history *history, int64_t time_ms, bool 
             /* The loss fell into a gap in the log, so only the state before the gap is known. */
             memcpy(loss->cause, history->vote_cause, sizeof(loss->cause));
     }
+    if (quorate)
+        history->stale_wait[0] = '\0';
     history->quorum.state = quorate ? POSSESSION_HELD : POSSESSION_LACKING;
     history->after_gap = false;
     return loss;
@@ -389,6 +405,8 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
         explain_vote(&why, history->vote_cause);
         history->device_was_stopped = why.vote == VOTE_STOPPED;
     }
+    if (vote_waits_for_data(&why))
+        memcpy(history->stale_wait, why.line, sizeof(history->stale_wait));
     if (arbiter_was_stopped)
         snprintf(history->vote_cause, sizeof(history->vote_cause), "The arbiter was stopped.");
     loss = latest_loss(history, &history->vote);

@@ -78,6 +78,8 @@ struct event {
     char cause[EVENTS_CAUSE_SIZE];
     /* The event is a loss that a clean shutdown caused. A later line of the log may still set this. */
     bool is_planned;
+    /* For a node that has left: both sides still reached the arbiter. */
+    bool is_split;
 };
 
 /* Tracks whether this node holds something. It is used for quorum, and for the arbiter's vote. */
@@ -105,6 +107,11 @@ struct history {
     bool core_was_stopped;
     /* The latest ring since this boot included other nodes. */
     bool had_neighbours;
+    /*
+     * The device's cause from when the arbiter last made this node wait for the current nodes. It outlasts
+     * reboots, and is "" once the node has had quorum again.
+     */
+    char stale_wait[FIELDS_SIZE];
     /* If this is not NULL, each `struct event` that a newer one evicts is appended to this buffer. */
     struct q_buf *evicted;
 
@@ -186,6 +193,9 @@ const struct event *events_get(const struct history *history, uint64_t number);
 
 /* Like events_get(), but also finds the events in history->evicted. */
 const struct event *events_recall(const struct history *history, uint64_t number);
+
+/* Returns the latest event of this kind about a node, or NULL. `history` may be NULL. */
+const struct event *events_latest(const struct history *history, enum event_kind kind, uint32_t node_id);
 
 /* Returns the number of the first event of the last 24 hours; history->count if there is none. */
 uint64_t events_first_of_day(const struct history *history, int64_t now_s);

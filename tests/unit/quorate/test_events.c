@@ -282,6 +282,18 @@ TEST(events_of_earlier_boots_are_read_from_a_damaged_log)
     expect_no_more();
 }
 
+TEST(wait_for_the_current_nodes_outlasts_reboots_and_ends_with_quorum)
+{
+    static const char saved[] = "1000 1000 vote 0 vote=undecided\n"
+                                "1000 2000 vote 0 vote=withheld wait=stale current=1\n"
+                                "3000 3000 quorum 0\n3000 3000 vote 0 vote=unreachable\n";
+
+    events_read_saved(&history, saved, sizeof(saved) - 1, 9000, 8000);
+    assert_true(fields_has_id(history.stale_wait, "current", 1));
+    log_line(10000, "quorum 1");
+    assert_string_equal(history.stale_wait, "");
+}
+
 /*
  * Adds an arbiter log entry about the cluster alpha, dated `second` seconds after NOW, to the arbiter's
  * history.
