@@ -164,6 +164,7 @@ static void read_configured(cmap_handle_t cmap, unsigned position, struct core_f
     snprintf(key, sizeof(key), "nodelist.node.%u.quorum_votes", position);
     if (find_number(cmap, key, &votes))
         node->votes = (uint32_t)votes;
+    node->configured_votes = node->votes;
 }
 
 /* Reads the configured nodes, and also any other nodes that are or were members of the ring. */

@@ -106,6 +106,7 @@ static const struct field fields[] = {
     FACT(host), FACT(core_is_manual), FACT(key_is_public), FACT(without_real_time), FACT(clock_is_free),
     FACT(purge_copies[0]), FACT(purge_copies[1]), FACT(file.known),
     FACT(without_locked_memory), FACT(silenced_count), FACT(pacemaker_is_manual), FACT(clock_is_unknown),
+    FACT(corosync_started),
 
     FACT(core.quorate), FACT(core.quorum), FACT(core.expected_votes), FACT(core.waits_for_all),
     FACT(core.counts_votes), FACT(core.auto_tie_breaker), FACT(core.two_node), FACT(core.loopback_name),
@@ -114,7 +115,7 @@ static const struct field fields[] = {
     FACT(core.ring.sent_again), FACT(core.ring.token_ms), FACT(core.ring.consensus_ms),
     FACT(core.ring.pause_ms), FACT(core.ring.tokens_lost),
 
-    NODE(name), NODE(votes), NODE(config_version), NODE(has_device), NODE(has_device_vote),
+    NODE(name), NODE(votes), NODE(configured_votes), NODE(config_version), NODE(has_device), NODE(has_device_vote),
     NODE(has_registered_device), LINK(known), LINK(up), LINK(is_one_way), LINK(down_count), LINK(mtu),
     NODE(left_without_device), NODE(is_unseen),
     LINK(latency_us), LINK(address),
@@ -294,7 +295,8 @@ static void add_node(uint32_t id)
     struct node_facts *node = &facts.core.nodes[facts.core.node_count++];
     char key[64];
 
-    *node = (struct node_facts){.id = id, .votes = 1, .is_configured = true, .is_member = true};
+    *node = (struct node_facts){
+        .id = id, .votes = 1, .configured_votes = 1, .is_configured = true, .is_member = true};
     SET(node->name, "n%u", id);
     SET(key, "nodelist.node.%u.nodeid", id - 1);
     configure(key, node->name + 1);
@@ -550,7 +552,8 @@ static void on_event(char *rest)
     char line[EVENTS_LINE_SIZE];
 
     SET(line, "%lld000 %s", time_s, rest);
-    events_name_nodes(&history, &facts.core);
+    if (facts.core.state == SOURCE_ANSWERS)
+        events_name_nodes(&history, &facts.core);
     events_read_line(&history, line);
 }
 
@@ -698,6 +701,7 @@ void given_init(void)
     on_zone(zone);
     on_nodes(line);
     words_set_time_zone(clock_utc_offset_s);
+    words_set_documents("/usr/share/doc/quorate");
     history.is_recorded = true;
     history.since_ms = 1;
     restore = (struct restore_plan){.arbiter = &facts.arbiter,

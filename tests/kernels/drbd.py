@@ -206,7 +206,7 @@ def broken_replication(pair):
         return
     check("DRBD is not connected" in pair.ask_guide(n1), "the guide refuses on the secondary too")
     said = pair.quorate(n2, "can-stop", "--replication-ok")
-    check(said.startswith("No. No node other than n2 is known to have current data") and "writer" not in said, said)
+    check(said.startswith("No. Pacemaker would promote") and "writer" not in said, said)
     check(("drbd-fence-by-handler-r0-data-clone" in said) == pair.has_handlers, said)
     pair.site.heal()
     pair.shut_down_with_care(n2)

@@ -217,7 +217,7 @@ static void add_order_after_stop(const struct facts *facts, struct words current
         "last. The others follow once the services have fully started.",
         current.text);
     if (stale_may_have_promotable(facts))
-        stale_add_order_exceptions(current, advice->text, sizeof(advice->text));
+        words_continue(advice->text, sizeof(advice->text), stale_order_exceptions(current).text);
 }
 
 /*

@@ -44,17 +44,20 @@ check_function check_arbiter_on_node, check_different_arbiters, check_second_arb
 bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t index, struct finding *f);
 /* checks_quorum.c */
 check_function check_two_node_with_device, check_two_node_with_more_nodes, check_corosync, check_no_quorum,
-    check_node_missing, check_removed_node, check_even_without_device, check_odd_with_ffsplit,
-    check_unequal_votes;
+    check_removed_node, check_even_without_device, check_odd_with_ffsplit, check_unequal_votes;
 /* Returns the systemd units that make this host a working node: "corosync corosync-qdevice pacemaker". */
 struct words node_units(const struct facts *facts);
 /* Adds to the remedy the advice to run `quorate confirm-off`, and says when that is safe. */
 void say_way_out(const struct facts *facts, struct finding *f);
+/* Adds how to move the vote from stale `winners` to `newer`. `waits` says whether stale nodes wait. */
+void say_how_to_move_vote(struct words winners, struct words newer, bool waits, struct finding *f);
 /*
  * Begins the remedy with the advice to run `quorate leave`, if all nodes are present and the cluster is
  * better off without its arbiter.
  */
 void say_to_leave(const struct facts *facts, struct finding *f);
+/* missing.c */
+check_function check_node_missing;
 /* checks_device.c */
 check_function check_certificate_expired, check_certificate_expiry, check_device, check_device_boot,
     check_arbiter, check_neighbour_device;

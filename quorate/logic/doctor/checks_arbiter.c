@@ -37,14 +37,17 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
                      "Those whose nodes all see each other keep quorum.");
         SAY(f->short_what, "Clusters whose nodes all see each other keep quorum.");
         if (!arbiter->has_data_dir)
-            SAY(f->short_remedy, "Run `systemctl enable --now corosync-qnetd` here.");
+            SAY(f->short_remedy,
+                "Unless it is being replaced, run `systemctl enable --now corosync-qnetd` here.");
+        remedy_add(f, "If this arbiter is being replaced, leave it off, or two arbiters could vote.");
         if (arbiter->has_data_dir)
+            remedy_add(f, "Otherwise start quorate arbiter with this directory. If it does not stay up, its "
+                          "output shows why.");
+        else
             remedy_add(
                 f,
-                "Start quorate arbiter with this directory. If it does not stay up, its output shows why.");
-        else
-            remedy_add(f, "Run `systemctl enable --now corosync-qnetd`. If it does not stay up, `journalctl "
-                          "-u corosync-qnetd -n 30` shows why.");
+                "Otherwise run `systemctl enable --now corosync-qnetd`. If it does not stay up, `journalctl "
+                "-u corosync-qnetd -n 30` shows why.");
         if (facts_is_node(facts) && !arbiter->has_data_dir)
             remedy_add(f, "If this host is meant to be only a node, leave that unit disabled instead, and "
                           "move " Q_CONFDIR "/qnetd aside. Keep that directory, because it contains the CA.");
@@ -106,6 +109,23 @@ static void say_where_it_listens(const struct arbiter_facts *arbiter, struct fin
         remedy_add(f, "Check that the nodes use this arbiter's port, %" PRIu32 ".", arbiter->port);
 }
 
+/*
+ * The order matters: nodes that start together have quorum without the arbiter's vote, and the resource
+ * manager may then promote a stale node. The text does not promise that the first node has the latest data,
+ * because the arbiter knows only who had quorum.
+ */
+static void say_start_order(struct words current, struct finding *f)
+{
+    remedy_add(f, "%s had quorum last. %s", current.text, stale_order_exceptions(current).text);
+    remedy_add(f, "Otherwise start %s first, and the others only once the services have fully started.",
+               current.text);
+    /* The exceptions do not fit into a notification. */
+    SAY(f->short_remedy,
+        "With Pacemaker, first run `quorate` here. Otherwise start %s, which had quorum last, and the others "
+        "once the services have fully started.",
+        current.text);
+}
+
 bool check_clusters_vanished(const struct facts *facts, struct finding *f)
 {
     struct words name = words_name(f->subject.name), current = served_current(f->subject.cluster);
@@ -115,25 +135,21 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
     if (is_shut_down) {
         f->severity = SEVERITY_WARNING;
         SAY(f->what, "%s.", f->title);
-        if (current.count == 0) {
-            SAY(f->short_remedy, "Start its nodes when you need it again.");
-            remedy_add(f, "Start its nodes.");
-        }
     } else {
         say_where_it_listens(&facts->arbiter, f);
         SAY(f->what, "No node of cluster %s is connected to this arbiter.", name.text);
-        if (current.count == 0)
-            SAY(f->short_remedy, "Check that they are switched on, and can reach this host.");
-        remedy_add(f,
-                   "Check that the nodes of %s are switched on, and look at `journalctl -u corosync-qdevice "
-                   "-n 30` on one of them.",
-                   name.text);
     }
-    /* The exceptions do not fit into a notification. */
-    stale_add_start_order(current, false, f->short_remedy, sizeof(f->short_remedy));
-    if (current.count > 0)
-        SAY(f->short_remedy, " With Pacemaker, first run `quorate` here for the exceptions.");
-    stale_add_start_order(current, true, f->remedy.text, sizeof(f->remedy.text));
+    if (current.count > 0) {
+        say_start_order(current, f);
+    } else if (is_shut_down) {
+        SAY(f->short_remedy, "Start its nodes when you need it again.");
+        remedy_add(f, "Start its nodes.");
+    } else {
+        SAY(f->short_remedy, "Check that they are switched on, and can reach this host.");
+        remedy_add(f, "Check that the nodes of %s are switched on.", name.text);
+    }
+    if (!is_shut_down)
+        remedy_add(f, "If a node is running, look at `journalctl -u corosync-qdevice -n 30` there.");
     if (is_shut_down)
         remedy_add(f, "To keep the cluster off, run `quorate silence %s`.", finding_id(f).text);
     remedy_add(f, "If the cluster no longer uses this arbiter, run `quorate forget %s`.",
@@ -201,40 +217,96 @@ bool check_clusters_split(const struct facts *facts, struct finding *f)
     if (newer.count > 0) {
         stale_add_outvoted(served_winners(cluster), newer, f->evidence, sizeof(f->evidence));
         SAY(f->short_remedy, "Run `quorate doctor` here before you fix the network.");
-        stale_add_how_to_move_vote(served_winners(cluster), newer, served_current(cluster).count > 0,
-                                   f->remedy.text, sizeof(f->remedy.text));
+        say_how_to_move_vote(served_winners(cluster), newer, served_current(cluster).count > 0, f);
+        remedy_add(
+            f, "In any case, save the data of both sides. Only then repair the network between the nodes.");
+    } else if (served_current(cluster).count > 0) {
+        SAY(f->short_remedy, "Once the services have fully started on %s, repair the network.",
+            served_voting(cluster).text);
+        remedy_add(f, "Once the services have fully started on %s, repair the network between the nodes.",
+                   served_voting(cluster).text);
     } else {
         SAY(f->short_remedy, "Check the network between the nodes.");
+        remedy_add(f, "Repair the network between the nodes of %s.", name.text);
     }
-    remedy_add(f,
-               "Repair the network between the nodes of %s. To see which link is down, run `corosync-cfgtool "
-               "-s` on one of them.",
-               name.text);
+    remedy_add(f, "To see which link is down, run `corosync-cfgtool -s` on one of them.");
     return true;
+}
+
+/* Returns whether a node that is not connected is in this list of the cluster's cause, or is not in it. */
+static bool has_absent(const struct cluster_facts *cluster, const char *key, bool is_listed)
+{
+    for (uint32_t i = 0; i < cluster->node_count && fields_find(cluster->cause.line, key) != NULL; i++) {
+        const struct served_node *node = &cluster->nodes[i];
+
+        if (!node->connected && fields_has_id(cluster->cause.line, key, node->id) == is_listed)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Says when the absent nodes may start, if their data differs from that of the others. Returns whether it
+ * does. The arbiter cannot know whether the services have started, so it states the condition.
+ */
+static bool say_when_to_start(const struct cluster_facts *cluster, struct finding *f)
+{
+    struct words absent = served_absent(cluster), voting = served_voting(cluster);
+
+    if (has_absent(cluster, "newer", true)) {
+        SAY(f->short_remedy, "The data on %s may be newer. Once you have saved it, start %s.", absent.text,
+            absent.text);
+        remedy_add(f, "%s", f->short_remedy);
+    } else if (has_absent(cluster, "current", false)) {
+        SAY(f->short_remedy,
+            "Unless you use Galera or DRBD's fence handler, wait until the services have fully "
+            "started on %s. Then start %s.",
+            voting.text, absent.text);
+        remedy_add(
+            f,
+            "If the services have fully started on %s, start %s. Until then, an old copy could be promoted.",
+            voting.text, absent.text);
+        if (!f->is_planned)
+            remedy_add(f, "If %s crashed as the primary of a database, first read %s.", absent.text,
+                       words_guide(GUIDE_REPLICATED_DATA).text);
+        remedy_add(f, STALE_AGENTS_THAT_WAIT);
+    }
+    return f->short_remedy[0] != '\0';
 }
 
 bool check_clusters_degraded(const struct facts *facts, struct finding *f)
 {
     struct words name = words_name(f->subject.name), absent = served_absent(f->subject.cluster);
+    bool has_order;
 
     describe_cluster(f);
+    has_order = say_when_to_start(f->subject.cluster, f);
     if (f->is_planned) {
         SAY(f->what, "%s.", f->title);
-        SAY(f->short_remedy, "Start %s.", absent.text);
-        remedy_add(f, "Start %s. To accept that %s lacks nodes, run `quorate silence %s`.", absent.text,
-                   name.text, finding_id(f).text);
+        if (!has_order) {
+            SAY(f->short_remedy, "Start %s.", absent.text);
+            remedy_add(f, "Unless you are removing %s from the cluster, start %s.", absent.text,
+                       absent.count == 1 ? "it" : "them");
+        }
+        remedy_add(f, "To accept that %s lacks nodes, run `quorate silence %s`.", name.text,
+                   finding_id(f).text);
         return true;
     }
-    if (absent.count > 0)
+    if (!has_order && absent.count > 0)
         SAY(f->short_remedy, "Check that %s %s switched on and connected.", absent.text,
             absent.count == 1 ? "is" : "are");
     say_where_it_listens(&facts->arbiter, f);
     SAY(f->what, "In cluster %s, a node is not connected to this arbiter, or does not have its vote.",
         name.text);
-    remedy_add(f,
-               "Check that all nodes of %s are switched on, and look at `journalctl -u corosync-qdevice -n "
-               "30` on one that lacks the vote.",
-               name.text);
+    if (has_order)
+        remedy_add(f,
+                   "If a node runs without the vote, look at `journalctl -u corosync-qdevice -n 30` there.");
+    else
+        remedy_add(
+            f,
+            "Check that all nodes of %s are switched on, and look at `journalctl -u corosync-qdevice -n "
+            "30` on one that lacks the vote.",
+            name.text);
     return true;
 }
 

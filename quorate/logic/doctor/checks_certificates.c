@@ -97,14 +97,37 @@ bool check_private_keys(const struct facts *facts, struct finding *f)
     return true;
 }
 
-static bool say_expiry(const struct facts *facts, const char *what, int64_t not_after, const char *remedy,
-                       struct finding *f)
+static bool expires_soon(const struct facts *facts, const char *what, int64_t not_after, struct finding *f)
 {
     if (not_after == 0 || !expiry_needs_warning(not_after - facts->now))
         return false;
     SAY(f->what, "%s %s.", what, words_expiry(not_after - facts->now).text);
     SAY(f->evidence, "By this machine's clock, today is %s.", facts->today);
+    return true;
+}
+
+static bool say_expiry(const struct facts *facts, const char *what, int64_t not_after, const char *remedy,
+                       struct finding *f)
+{
+    if (!expires_soon(facts, what, not_after, f))
+        return false;
     remedy_add(f, "If that date is right, run `corosync-qnetd-certutil %s` on the arbiter's host.", remedy);
+    return true;
+}
+
+/*
+ * A node that has renewed during a rollover goes on trusting the former CA, until it renews once more. It
+ * cannot tell that from a CA that still has to be replaced, and must not begin one rollover after another.
+ */
+static bool say_trusted_ca_expiry(const struct facts *facts, struct finding *f)
+{
+    if (!expires_soon(facts, "A CA that this node trusts",
+                      facts->examination.node_store.contents.ca_not_after, f))
+        return false;
+    remedy_add(f,
+               "If that date is right, run `corosync-qdevice-net-certutil --renew` here, which fetches the "
+               "arbiter's present CAs. If this warning stays, begin or finish a CA rollover: see %s.",
+               words_guide("certificates").text);
     return true;
 }
 
@@ -114,8 +137,7 @@ bool check_arbiter_expiry(const struct facts *facts, struct finding *f)
 
     return say_expiry(facts, "The arbiter's CA", own->ca_not_after,
                       own->is_in_rollover ? "--roll-over finish" : "--roll-over begin", f) ||
-           say_expiry(facts, "A CA that this node trusts",
-                      facts->examination.node_store.contents.ca_not_after, "--roll-over begin", f) ||
+           say_trusted_ca_expiry(facts, f) ||
            say_expiry(facts, "The arbiter's certificate", own->not_after, "--renew", f) ||
            say_expiry(facts, "The arbiter's certificate", facts->examination.tested.not_after, "--renew", f);
 }

@@ -4,9 +4,13 @@
 
 #include "common/base/expiry.h"
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/start_order.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/vote.h"
+
+/* Two arbiters could vote for different partitions. */
+#define LEAVE_OLD_ARBITER_OFF "If you are replacing the arbiter, leave the old one off."
 
 /* Adds the consequences for quorum to a finding about why the device is not connected. */
 static void say_what_follows(const struct facts *facts, struct finding *f)
@@ -16,8 +20,11 @@ static void say_what_follows(const struct facts *facts, struct finding *f)
         SAY(f->title, ", and quorum is about to end");
     if (f->is_outage && words_missing(&facts->core).count > 0) {
         f->short_remedy[0] = '\0';
-        SAY(f->short_remedy, "Bring the arbiter or %s back, and do not reboot this node.",
-            words_missing(&facts->core).text);
+        if (start_order_holds_any_back(facts))
+            SAY(f->short_remedy, "Bring the arbiter back, and do not reboot this node.");
+        else
+            SAY(f->short_remedy, "Bring the arbiter or %s back, and do not reboot this node.",
+                words_missing(&facts->core).text);
         remedy_add(f, "As a last resort, you can force quorum.");
         say_way_out(facts, f);
     }
@@ -129,8 +136,10 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
     case OBSTACLE_NETWORK:
         SAY(f->what, "This node cannot reach its arbiter, %s.", arbiter);
         SAY(f->short_remedy, "Check that the arbiter's host is up and connected.");
-        remedy_add(f, "Make sure that the arbiter's host is up, and that no firewall drops this node's "
-                      "packets to that port.");
+        remedy_add(
+            f, LEAVE_OLD_ARBITER_OFF
+            " Otherwise make sure that the arbiter's host is up, and that no firewall drops this node's "
+            "packets to that port.");
         break;
     case OBSTACLE_NAME:
         SAY(f->what, "This node cannot resolve the name of its arbiter, %s.", arbiter);
@@ -144,7 +153,9 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_PORT:
         SAY(f->what, "This node finds no arbiter at %s.", arbiter);
-        remedy_add(f, "If host and port are right, run `systemctl enable --now corosync-qnetd` on that host. "
+        remedy_add(f, LEAVE_OLD_ARBITER_OFF);
+        remedy_add(f, "Otherwise, if host and port are right, run `systemctl enable --now corosync-qnetd` on "
+                      "that host. "
                       "If it is running already, `corosync-qnetd-tool -s` there shows on which address and "
                       "port it listens: see its options -l and -p.");
         SAY(f->short_remedy, "Check that corosync-qnetd runs on the arbiter's host.");
@@ -268,8 +279,12 @@ bool check_device(const struct facts *facts, struct finding *f)
     SAY(f->title, f->is_planned ? "corosync-qdevice was stopped on this node"
                                 : "corosync-qdevice is not running on this node");
     SAY(f->short_what, "So this node lacks the arbiter's vote.");
-    SAY(f->short_remedy, "Run `systemctl enable --now corosync-qdevice` here.");
     SAY(f->what, "corosync-qdevice is not running on this node, so the node lacks the arbiter's vote.");
+    if (start_order_keeps_out(facts)) {
+        remedy_add(f, "Start it only where the steps for regaining quorum say so.");
+        return true;
+    }
+    SAY(f->short_remedy, "Run `systemctl enable --now corosync-qdevice` here.");
     if (facts->device_unit.known && !facts->device_unit.starts_at_boot)
         SAY(f->evidence, "It is not started at boot either.");
     remedy_add(f, "Run `systemctl enable --now corosync-qdevice`. If it does not stay up, run `quorate "
@@ -310,9 +325,11 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (f->is_planned) {
         SAY(f->title, "The arbiter was shut down");
         SAY(f->what, "The arbiter, %s, was shut down.", device->arbiter);
-        SAY(f->short_remedy, "Start it again.");
-        remedy_add(f, "Start its host, or run `systemctl enable --now corosync-qnetd` there. If it is "
-                      "running already, look at `journalctl -u corosync-qnetd -n 30` there.");
+        SAY(f->short_remedy, "Unless you are replacing it, start it again.");
+        remedy_add(f, LEAVE_OLD_ARBITER_OFF);
+        remedy_add(f,
+                   "Otherwise start its host, or run `systemctl enable --now corosync-qnetd` there. If it is "
+                   "running already, look at `journalctl -u corosync-qnetd -n 30` there.");
     } else {
         SAY(f->title, "%s has lost the arbiter", facts->host);
         say_obstacle(facts, obstacle, f);

@@ -203,7 +203,7 @@ bool check_unproven(const struct facts *facts, struct finding *f)
 
 /*
  * Reports that corosync does not start at boot. An enabled device unit is enough, because it requires
- * corosync's unit.
+ * corosync's unit. The checks of the boot wait for quorum, because the way out of a wait disables the units.
  */
 bool check_corosync_boot(const struct facts *facts, struct finding *f)
 {

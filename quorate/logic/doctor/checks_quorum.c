@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Checks of quorum, missing nodes, and settings that count votes wrongly. */
+/* Checks of quorum, and of settings that count votes wrongly. */
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "common/base/well_known.h"
 #include "quorate/logic/doctor/checks.h"
-#include "quorate/logic/doctor/outages.h"
+#include "quorate/logic/doctor/missing.h"
 #include "quorate/logic/doctor/rescue.h"
 #include "quorate/logic/doctor/start_order.h"
 #include "quorate/logic/outlook/outlook.h"
@@ -54,7 +54,7 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
     remedy_add(f, "Remove the two_node line from the quorum section.");
     if (facts->core.state == SOURCE_ABSENT) {
         remedy_act(facts, REMEDY_EDIT, f);
-        remedy_add(f, "Then run `systemctl start %s`.", node_units(facts).text);
+        remedy_add(f, "Then run `quorate` again, which says how to start this node.");
     } else {
         remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
     }
@@ -115,14 +115,11 @@ bool check_corosync(const struct facts *facts, struct finding *f)
         SAY(f->what, "corosync is not running on this node, so no services can be started here. Only another "
                      "node can tell whether they run elsewhere.");
         SAY(f->short_what, "No services can be started there.");
-        SAY(f->short_remedy, "Run `systemctl start %s` here.", node_units(facts).text);
         if (!facts->file.known && !facts->files_timed_out)
             remedy_add(f, "This host has no readable corosync.conf, which a node needs. If you are not root, "
                           "use sudo. For an arbiter in a data directory, use `quorate --data DIR`.");
-        remedy_add(f,
-                   "Run `systemctl start %s`. If corosync does not stay up, `journalctl -u corosync -n 30` "
-                   "shows why.",
-                   node_units(facts).text);
+        start_order_say_start_node(facts, f);
+        remedy_add(f, "If corosync does not stay up, `journalctl -u corosync -n 30` shows why.");
         if (facts->proxmox.is_here)
             remedy_add(
                 f,
@@ -289,6 +286,19 @@ static void say_how_to_end_wait(const struct facts *facts, struct finding *f)
     say_way_out(facts, f);
 }
 
+/* Under "wait", the side that has lost is stale by now too, so the winners' exit alone moves no vote. */
+void say_how_to_move_vote(struct words winners, struct words newer, bool waits, struct finding *f)
+{
+    if (waits)
+        remedy_branch(
+            f,
+            "To go on with the data of %s, shut %s down, and then run `quorate confirm-off NODE` on a "
+            "node that waits.",
+            newer.text, winners.text);
+    else
+        remedy_branch(f, "To move the vote to %s, shut %s down.", newer.text, winners.text);
+}
+
 /* Adds advice for a side that has lost the vote to nodes which have missed its writes. */
 static void say_winners_are_stale(const struct facts *facts, struct finding *f)
 {
@@ -297,12 +307,13 @@ static void say_winners_are_stale(const struct facts *facts, struct finding *f)
     remedy_add(
         f, "The arbiter's vote went to %s, so look for the services there. Do not force quorum on this node.",
         winners.text);
-    if (facts_count_votes(&facts->core, facts_is_member) + facts->core.device_votes >= facts->core.quorum)
-        stale_add_how_to_move_vote(winners, vote_outvoted(facts), stale_rule_is_in_force(facts),
-                                   f->remedy.text, sizeof(f->remedy.text));
-    else
-        remedy_add(f, "Save this node's data.");
-    remedy_add(f, "Then fix the network between the nodes.");
+    if (facts_count_votes(&facts->core, facts_is_member) + facts->core.device_votes >= facts->core.quorum) {
+        say_how_to_move_vote(winners, vote_outvoted(facts), stale_rule_is_in_force(facts), f);
+        remedy_add(f,
+                   "In any case, save the data of both sides. Only then fix the network between the nodes.");
+    } else {
+        remedy_add(f, "Save this node's data. Then fix the network between the nodes.");
+    }
 }
 
 /*
@@ -332,10 +343,13 @@ static void say_what_refusal_means(const struct facts *facts, uint32_t lacking, 
         say_winners_are_stale(facts, f);
     } else if (vote_went_elsewhere(facts, holders)) {
         names = words_chosen(&facts->core, holders, "and");
-        remedy_add(f,
-                   "The arbiter's vote went to %s, so look for the services there. Do not force quorum on "
-                   "this node: fix the network between the nodes, and it rejoins by itself.",
-                   names.text);
+        remedy_add(f, "The arbiter's vote went to %s, so look for the services there.", names.text);
+        if (stale_may_have_promotable(facts))
+            remedy_add(f, "Do not force quorum on this node. Once the services have fully started there, fix "
+                          "the network between the nodes, and it rejoins by itself.");
+        else
+            remedy_add(f, "Do not force quorum on this node: fix the network between the nodes, and it "
+                          "rejoins by itself.");
     } else if (facts->device.cause.rule == RULE_DISPUTED) {
         remedy_add(f,
                    "Check the network between the nodes, and that corosync answers on each of them. Do not "
@@ -356,6 +370,11 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     uint32_t lacking = core->quorum > core->total_votes ? core->quorum - core->total_votes : 0;
     uint32_t removed = votes_of_removed_nodes(core);
 
+    if (start_order_is_unknown(facts))
+        remedy_add(f,
+                   "If some nodes may have run the services without the others, start no node yet, or an old "
+                   "copy may be promoted: follow %s.\nIf not:",
+                   words_guide(GUIDE_REPLICATED_DATA).text);
     /*
      * Every remedy that forces quorum tells the user to check that the other nodes are off. From this node, a
      * network partition looks the same as dead nodes.
@@ -403,6 +422,11 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         start_order_say_briefly(facts, f);
         return;
     }
+    if (f->is_planned) {
+        SAY(f->short_what, "It has not joined %s yet.", missing.text);
+        SAY(f->short_remedy, "If that takes more than a minute, fix the network between the nodes.");
+        return;
+    }
     if (!f->is_outage) {
         vote_describe(facts, f->short_what, sizeof(f->short_what));
         SAY(f->short_remedy, "%s",
@@ -419,12 +443,24 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         SAY(f->short_what, "This node has no contact with %s.", missing.text);
     if (!is_planned && (device->promised || device->cause.vote == VOTE_WITHHELD))
         SAY(f->short_what, " It waits, because the vote may still count there.");
-    if (is_planned)
+    if (start_order_is_unknown(facts))
+        SAY(f->short_remedy, "Before you start a node, run `quorate doctor` here.");
+    else if (is_planned)
         SAY(f->short_remedy, "Start %s.", missing.text);
     else if (unseen.count == 0)
         SAY(f->short_remedy, "Fix the network between the nodes.");
     else
         SAY(f->short_remedy, "Check whether the services run on %s.", unseen.text);
+}
+
+/* Returns whether corosync has just started, and has not met any of the missing nodes since. */
+static bool is_starting(const struct facts *facts)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        if (facts_is_missing(&facts->core.nodes[i]) && !facts->core.nodes[i].is_unseen)
+            return false;
+    }
+    return facts->corosync_started != 0 && facts->now - facts->corosync_started < MISSING_JOIN_S;
 }
 
 bool check_no_quorum(const struct facts *facts, struct finding *f)
@@ -436,7 +472,11 @@ bool check_no_quorum(const struct facts *facts, struct finding *f)
     if (core->state != SOURCE_ANSWERS || !core->counts_votes || core->quorate)
         return false;
     f->is_outage = !vote_went_elsewhere(facts, (bool[FACTS_NODES_MAX]){0});
-    SAY(f->title, f->is_outage ? "%s has no quorum" : "%s is cut off, and has no quorum", facts->host);
+    f->is_planned = !f->is_outage && is_starting(facts) && vote_outvoted(facts).count == 0;
+    if (f->is_planned)
+        SAY(f->title, "%s is starting, and has no quorum yet", facts->host);
+    else
+        SAY(f->title, f->is_outage ? "%s has no quorum" : "%s is cut off, and has no quorum", facts->host);
     SAY(f->what, "This node has no quorum.");
     if (facts_missing_were_shut_down(facts))
         SAY(f->what, " %s.", words_shut_down(&facts->core).text);
@@ -447,6 +487,8 @@ bool check_no_quorum(const struct facts *facts, struct finding *f)
     words_add_votes(f->evidence, sizeof(f->evidence), core);
     vote_describe(facts, vote, sizeof(vote));
     words_continue(f->evidence, sizeof(f->evidence), vote);
+    if (f->is_planned)
+        remedy_add(f, "If this lasts for more than a minute:");
     say_why_no_quorum(facts, f);
     say_briefly_why_no_quorum(facts, f);
     if (facts->proxmox.is_here)
@@ -454,72 +496,6 @@ bool check_no_quorum(const struct facts *facts, struct finding *f)
     if (facts->proxmox.is_here && facts_device_is_configured(facts))
         remedy_add(f,
                    "While an arbiter is configured, pvecm expected 1 reports success, but gives no quorum.");
-    return true;
-}
-
-/* Returns whether the arbiter has heard from a missing node since it left the ring, so it has not crashed. */
-static bool is_cut_off(const struct facts *facts, const struct node_facts *node)
-{
-    return fields_has_id(facts->device.cause.line, "losers", node->id) || facts_runs_apart(facts, node);
-}
-
-bool check_node_missing(const struct facts *facts, struct finding *f)
-{
-    const char *name = f->subject.name;
-
-    if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate || !facts_is_missing(f->subject.node))
-        return false;
-    f->is_planned = facts_was_shut_down(facts, f->subject.node);
-    /*
-     * Also allow silencing a node that corosync has not seen since it started. After we reboot, we no longer
-     * know that the other node was shut down cleanly.
-     */
-    f->is_acceptable = f->is_planned || (f->subject.node->is_unseen && facts_device_is_configured(facts));
-    if (f->is_planned) {
-        SAY(f->title, "%s was shut down", name);
-        SAY(f->what, "%s was shut down.", name);
-        SAY(f->short_what, "The cluster runs without it.");
-    } else if (is_cut_off(facts, f->subject.node)) {
-        SAY(f->title, "%s is cut off", name);
-        SAY(f->what, "%s is missing.", name);
-        SAY(f->short_what, "The cluster is split.");
-    } else {
-        /* A node that corosync has never seen may have been shut down cleanly. */
-        SAY(f->title, f->subject.node->is_unseen ? "%s is missing" : "%s has crashed, or is cut off", name);
-        SAY(f->what, "%s is missing.", name);
-        SAY(f->short_what, "This node has no contact with it.");
-    }
-    if (outages_is_unfenced(facts, f->subject.node)) {
-        remedy_add(f, "Bring %s back only after it has been fenced, or confirmed to be off.", name);
-        return true;
-    }
-    if (f->is_planned) {
-        SAY(f->short_remedy, "Start %s, or run `quorate silence %s` here.", name, finding_id(f).text);
-        remedy_add(f, "Start %s. If it stays off on purpose, run `quorate silence %s`.", name,
-                   finding_id(f).text);
-        if (facts_vote_is_forced(facts))
-            remedy_add(f, "Start it only when the network to this node works.");
-        return true;
-    }
-    if (is_cut_off(facts, f->subject.node))
-        SAY(f->short_remedy, "Check the network between the nodes.");
-    else if (!facts_vote_is_forced(facts))
-        SAY(f->short_remedy, "Check that %s is switched on and connected.", name);
-    if (facts_vote_is_forced(facts))
-        remedy_add(f, "Switch %s on only when the network to this node works.", name);
-    else if (is_cut_off(facts, f->subject.node))
-        remedy_add(f,
-                   "Fix the network between this node and %s, which the arbiter could still reach when the "
-                   "cluster split. By default, corosync uses UDP port 5405.",
-                   name);
-    else
-        remedy_add(f,
-                   "Check that %s is switched on, and that corosync runs there. If so, fix the network "
-                   "between the nodes (by default, corosync uses UDP port 5405).",
-                   name);
-    if (facts->services.watchdog == WATCHDOG_PROXMOX)
-        remedy_add(
-            f, "HA restarts a failed node's guests after about three minutes: do not start them by hand.");
     return true;
 }
 
@@ -554,7 +530,9 @@ bool check_even_without_device(const struct facts *facts, struct finding *f)
     SAY(f->what, "There are %" PRIu32 " nodes and no arbiter. %s", count, weakness);
     if (!outlook_is_proven(facts, facts->services.has_fencing, weakness, sizeof(weakness)))
         f->severity = SEVERITY_WARNING;
-    remedy_add(f, "Add an arbiter on another machine: see invite and join in quorate(8).");
+    remedy_add(f,
+               "Unless you are about to add or remove a node, add an arbiter on another machine: see invite "
+               "and join in quorate(8).");
     return true;
 }
 
@@ -602,6 +580,23 @@ bool check_odd_with_ffsplit(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* These are the last of the steps that `quorate confirm-off` prints. A reload would end quorum at once. */
+static void say_how_to_end_forced_votes(const struct facts *facts, const struct node_facts *node,
+                                        struct finding *f)
+{
+    uint32_t expected = facts->core.device_votes;
+
+    for (uint32_t i = 0; i < facts->core.node_count; i++)
+        expected += facts->core.nodes[i].configured_votes;
+    remedy_add(
+        f,
+        "If its votes were raised to force quorum, do not reload corosync.conf. Once more than half of "
+        "the nodes are back, run `corosync-quorumtool -v %" PRIu32
+        "` on %s, and then `corosync-quorumtool -e %" PRIu32 "`.",
+        node->configured_votes, node->name, expected);
+    remedy_branch(f, "If not:");
+}
+
 bool check_unequal_votes(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
@@ -619,6 +614,8 @@ bool check_unequal_votes(const struct facts *facts, struct finding *f)
             node->name, node->votes);
         SAY(f->title, "%s has %" PRIu32 " votes instead of 1", node->name, node->votes);
         (void)outlook_weakness(facts, f->evidence, sizeof(f->evidence));
+        if (facts_has_raised_votes(node))
+            say_how_to_end_forced_votes(facts, node, f);
         remedy_add(f, facts->proxmox.is_here ? "Set quorum_votes: 1 for every node in corosync.conf."
                                              : "Remove quorum_votes from corosync.conf.");
         remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);

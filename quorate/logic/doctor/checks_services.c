@@ -6,6 +6,7 @@
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/replication.h"
+#include "quorate/logic/doctor/start_order.h"
 #include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
@@ -38,8 +39,10 @@ bool check_services_unknown(const struct facts *facts, struct finding *f)
         report->is_stopped ? "So this node cannot take services."
                            : "So it is unknown where services run, and whether they can fail over.");
     f->is_doubt = true;
-    if (report->is_stopped)
-        remedy_add(f, "Run `systemctl start %s`.", facts->proxmox.is_here ? "pve-cluster" : "pacemaker");
+    if (report->is_stopped && facts->proxmox.is_here)
+        remedy_add(f, "Run `systemctl start pve-cluster`.");
+    else if (report->is_stopped)
+        start_order_say_start_manager(facts, false, f);
     else
         remedy_add(f, "Check that the resource manager answers, and try the probe by hand: see SERVICES in "
                       "quorate(8).");
@@ -161,12 +164,17 @@ bool check_may_be_stale(const struct facts *facts, struct finding *f)
     if (!core->quorate || newer.count == 0)
         return false;
     SAY(f->what, "This node may be stale: %s may have newer data.", newer.text);
-    remedy_add(f, "Bring %s back soon. %s", newer.text,
-               facts->proxmox.is_here
-                   ? "When the nodes meet, one copy of " PROXMOX
-                     " replaces the other, and this node's can win even if you change nothing. So first "
-                     "save /var/lib/pve-cluster/config.db there, with its network unplugged."
-                   : "First save its replicated data and its configuration, which this node's may replace.");
+    if (facts->proxmox.is_here)
+        remedy_add(f,
+                   "When the nodes meet, one copy of " PROXMOX " replaces the other, and this node's can win "
+                   "even if you change nothing. So first save /var/lib/pve-cluster/config.db on %s, with its "
+                   "network unplugged.",
+                   newer.text);
+    else
+        remedy_add(
+            f, "First save the replicated data and the configuration on %s, which this node's may replace.",
+            newer.text);
+    remedy_add(f, "Then bring %s back soon.", newer.text);
     return true;
 }
 

@@ -5,7 +5,13 @@
 #include <sys/param.h>
 
 #include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/doctor/start_order.h"
+#include "quorate/logic/words/events.h"
 #include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
+
+/* How long the resource manager may take to notice a node that has joined the ring. */
+#define MANAGER_JOIN_S 30
 
 /* ---- what an issue means ---- */
 
@@ -124,6 +130,33 @@ bool outages_are_settled(const struct facts *facts)
     return true;
 }
 
+/*
+ * It is not enough that a service answers: a crashed database does so while it is being
+ * recovered, and is stopped again afterwards. Other services do not count, because they may be waiting for
+ * the very node that is held back. Only if no service has a promoted role, as with DRBD 9, all of them count.
+ */
+bool outages_have_primary(const struct facts *facts)
+{
+    const struct services_report *report = &facts->services;
+    bool has_roles = false, has_running = false;
+
+    if (report->problem[0] != '\0' || report->is_outdated)
+        return false;
+    for (uint32_t i = 0; i < report->summary_count; i++)
+        has_roles |= report->summaries[i].is_promotable;
+    for (uint32_t i = 0; i < report->summary_count; i++) {
+        const struct service_summary *service = &report->summaries[i];
+        enum service_state state = outages_state(facts, service);
+
+        if (service->is_promotable != has_roles || state == SERVICE_DISABLED)
+            continue;
+        if (state != SERVICE_RUNNING)
+            return false;
+        has_running |= service->needs_promotion || !has_roles;
+    }
+    return has_running;
+}
+
 /* ---- findings about nodes and the cluster ---- */
 
 /* Returns the given Pacemaker command or, on Proxmox VE, "ha-manager status". */
@@ -187,6 +220,36 @@ static void add_outage(const struct facts *facts, enum service_cause cause, stru
     SAY(f->short_what, "%s %s down.", names.text, names.count == 1 ? "is" : "are");
 }
 
+/*
+ * Returns whether the resource manager may be running on the node, although this node's does not know that
+ * yet. It notices a new member seconds after corosync does. The weight is the other node's own word.
+ */
+static bool may_be_joining(const struct facts *facts, const struct node_facts *node)
+{
+    const struct event *joined = events_latest(facts->history, EVENT_NODE_JOINED, node->id);
+
+    if (node->id == facts->core.own_id)
+        return false;
+    return services_weight(facts, node->id).value > 0 ||
+           (joined != NULL && facts->now - joined->time_ms / 1000 < MANAGER_JOIN_S);
+}
+
+static void say_how_to_start_manager(const struct facts *facts, const char *name, struct finding *f)
+{
+    if (may_be_joining(facts, f->subject.node)) {
+        remedy_add(f, "%s may still be joining. If this lasts for more than a minute, run `%s`.", name,
+                   status_command(facts, "crm_mon -1"));
+    } else if (facts->proxmox.is_here) {
+        remedy_add(f, "Run `systemctl start pve-ha-lrm` on %s.", name);
+    } else if (stale_may_have_promotable(facts) && !outages_have_primary(facts)) {
+        remedy_add(f, "If %s may have missed writes, its old copy could be promoted: follow %s.", name,
+                   words_guide(GUIDE_REPLICATED_DATA).text);
+        remedy_add(f, "Otherwise run `systemctl start pacemaker` on %s.", name);
+    } else {
+        remedy_add(f, "Run `systemctl start pacemaker` on %s.", name);
+    }
+}
+
 static void say_how_to_make_available(const struct facts *facts, const struct services_node *node,
                                       struct finding *f)
 {
@@ -201,7 +264,7 @@ static void say_how_to_make_available(const struct facts *facts, const struct se
     else if (node->reason == REASON_MAINTENANCE)
         remedy_add(f, "To end the maintenance, run `crm_attribute -D -n maintenance -N %s`.", name.text);
     else if (node->reason == REASON_STOPPED)
-        remedy_add(f, "Run `systemctl start %s` on %s.", is_proxmox ? "pve-ha-lrm" : "pacemaker", node->name);
+        say_how_to_start_manager(facts, node->name, f);
     else
         remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_mon -1"));
 }
@@ -395,7 +458,7 @@ bool check_service_down(const struct facts *facts, struct finding *f)
     f->is_outage = true;
     if (issue->cause == CAUSE_NO_MANAGER) {
         say_no_manager(facts, f);
-        remedy_add(f, "Run `systemctl start pacemaker` on every node.");
+        start_order_say_start_manager(facts, true, f);
     } else if (service_is_pending(issue) && keeps_failing(facts, issue)) {
         SAY(f->what, "%s keeps failing on %s.", name.text, node_of(facts, issue));
         say_how_to_recover(facts, issue, f);
@@ -431,7 +494,7 @@ bool check_service_pending(const struct facts *facts, struct finding *f)
     f->is_quiet = f->is_doubt = true;
     if (issue->cause == CAUSE_NO_MANAGER) {
         say_no_manager(facts, f);
-        remedy_add(f, "Unless it is about to start, run `systemctl start pacemaker` on every node.");
+        start_order_say_start_manager(facts, true, f);
         return true;
     }
     if (issue->cause == CAUSE_RESTARTING)

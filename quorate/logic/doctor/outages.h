@@ -29,4 +29,7 @@ bool outages_are_settled(const struct facts *facts);
 /* Returns whether the manager has failed to fence the node, so that the doctor advises switching it off. */
 bool outages_is_unfenced(const struct facts *facts, const struct node_facts *node);
 
+/* Returns whether each replicated service has a primary, which Pacemaker will keep when another node joins. */
+bool outages_have_primary(const struct facts *facts);
+
 #endif

@@ -13,6 +13,8 @@
  */
 #define JOB_FAILURES_MANY 3
 
+#define SAVE_FIRST "Before you rebuild another node's copy, save it, because that node may have run last."
+
 static bool is_about_replication(const struct service *issue)
 {
     return issue->cause >= CAUSE_REPLICA && issue->cause <= CAUSE_JOB_UNSEEN;
@@ -69,14 +71,22 @@ struct words replication_describe_unchecked(const struct facts *facts)
 
 /* ---- what the probe has seen ---- */
 
+/*
+ * Says only where Pacemaker would promote. That need not be where the latest data is: if all nodes boot
+ * together, Pacemaker may promote a stale node, and the only good copy then looks like a broken replica.
+ */
 static void describe_replica(const struct services_report *report, const struct service *issue,
                              struct finding *f)
 {
-    SAY(f->what, "No node other than %s is known to have current data for %s.",
-        words_name(report->nodes[issue->node].name).text, words_name(issue->name).text);
+    struct words name = words_name(issue->name), node = words_name(report->nodes[issue->node].name);
+
+    SAY(f->title, "%s can be promoted only on %s", name.text, node.text);
+    SAY(f->what, "Pacemaker would promote %s only on %s.", name.text, node.text);
     if (issue->constraint[0] == '\0') {
         remedy_add(
             f, "Check its replication: with `drbdadm status` for DRBD, or with the database's own tools.");
+        remedy_add(f, SAVE_FIRST);
+        SAY(f->short_remedy, "Check the replication. " SAVE_FIRST);
         return;
     }
     SAY(f->what, " DRBD's fence handler has placed the constraint %s.", words_name(issue->constraint).text);
@@ -84,6 +94,7 @@ static void describe_replica(const struct services_report *report, const struct 
     SAY(f->short_remedy, "%s", f->remedy.text);
     remedy_add(f, "The handler removes the constraint after the resync. Remove it yourself only if DRBD is "
                   "connected, and both disks are UpToDate.");
+    remedy_add(f, SAVE_FIRST);
 }
 
 static void describe_job(const struct facts *facts, const struct service *issue, struct finding *f)
@@ -151,7 +162,8 @@ bool check_replication(const struct facts *facts, struct finding *f)
 
     if (!facts->core.quorate || (!is_broken(facts, issue) && issue->cause != CAUSE_JOB_UNREADABLE))
         return false;
-    SAY(f->title, "The replica of %s may be out of date", words_name(issue->name).text);
+    if (issue->cause != CAUSE_REPLICA)
+        SAY(f->title, "The replica of %s may be out of date", words_name(issue->name).text);
     describe(facts, issue, f);
     return true;
 }

@@ -38,6 +38,15 @@ bool rescue_is_possible(const struct facts *facts)
     return true;
 }
 
+/* Appends a node's name, or its ID if `node` is NULL or the name would need quotes. */
+static void add_operand(const struct node_facts *node, uint32_t id, char *text, size_t size)
+{
+    if (node != NULL && shell_is_plain(node->name))
+        words_add(text, size, " %s", node->name);
+    else
+        words_add(text, size, " %" PRIu32, id);
+}
+
 void rescue_add_command(const struct facts *facts, char *text, size_t size)
 {
     const char *awaited = fields_find(facts->device.cause.line, awaited_key(facts));
@@ -48,17 +57,23 @@ void rescue_add_command(const struct facts *facts, char *text, size_t size)
 
         if (!facts_is_missing(node) || (facts_runs_apart(facts, node) && arbiter_can_help(facts)))
             continue;
-        if (shell_is_plain(node->name))
-            words_add(text, size, " %s", node->name);
-        else
-            words_add(text, size, " %" PRIu32, node->id);
+        add_operand(node, node->id, text, size);
     }
     for (uint32_t id; (id = fields_next_id(&awaited)) != 0;) {
         const struct node_facts *node = facts_node(&facts->core, id);
 
         if (node == NULL || !node->is_configured)
-            words_add(text, size, " %" PRIu32, id);
+            add_operand(NULL, id, text, size);
     }
+}
+
+struct words rescue_command_for(const struct core_facts *core, const char *ids)
+{
+    struct words command = {.text = "quorate confirm-off"};
+
+    for (uint32_t id; (id = fields_next_id(&ids)) != 0;)
+        add_operand(facts_node(core, id), id, command.text, sizeof(command.text));
+    return command;
 }
 
 static bool is_heard(const struct node_facts *node)

@@ -6,7 +6,7 @@
 #ifndef QUORATE_QUORATE_RESCUE_H
 #define QUORATE_QUORATE_RESCUE_H
 
-#include "quorate/logic/facts/facts.h"
+#include "quorate/logic/words/words.h"
 
 enum rescue_way {
     RESCUE_REFUSED, /* `text` says why */
@@ -36,5 +36,8 @@ bool rescue_is_possible(const struct facts *facts);
 
 /* Appends "quorate confirm-off n3 n4", with all the nodes that this one may be waiting for. */
 void rescue_add_command(const struct facts *facts, char *text, size_t size);
+
+/* Returns that command for a list of node IDs (common/base/fields.h), where the ring is not known. */
+struct words rescue_command_for(const struct core_facts *core, const char *ids);
 
 #endif

@@ -7,66 +7,121 @@
 #include "quorate/logic/doctor/start_order.h"
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/outages.h"
+#include "quorate/logic/doctor/rescue.h"
+#include "quorate/logic/doctor/way_out.h"
+#include "quorate/logic/words/events.h"
 #include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"
 
-#define CLUSTER_UNITS "pacemaker corosync corosync-qdevice"
+/* ---- who is stale ---- */
 
-struct sides {
-    struct words current;
-    struct words absent; /* the current nodes that are not known to run */
-    struct words apart;  /* the current nodes that reach the arbiter, but are not in this ring */
-    /* The stale nodes that are known to run, indexed like core.nodes. */
-    bool runs_stale[FACTS_NODES_MAX];
-    bool has_current_member;
-    bool is_stale; /* this node is stale */
-    bool is_pair;
-};
-
-static struct sides find_sides(const struct facts *facts)
+/*
+ * Returns the fields that name the current nodes, if any do. The way out of a wait stops the device, and the
+ * node may be rebooted afterwards. So without word from the arbiter, this goes by the event log.
+ */
+static const char *find_record(const struct facts *facts)
 {
-    const struct core_facts *core = &facts->core;
-    const char *record = stale_record(facts), *ids = fields_find(record, "current");
-    struct sides sides = {.current = words_field(core, record, "current"),
-                          .is_stale = !fields_has_id(record, "current", core->own_id),
-                          .is_pair = facts_count_configured(core) <= 2};
+    const char *record = stale_record(facts);
+
+    if (record[0] != '\0' || facts->history == NULL || facts->core.quorate)
+        return record;
+    return facts->history->stale_wait;
+}
+
+/* Returns the node list. While corosync is stopped, only the names and IDs in it are valid. */
+static const struct core_facts *find_nodes(const struct facts *facts)
+{
+    return facts->core.state == SOURCE_ABSENT && facts->history != NULL ? &facts->history->core
+                                                                        : &facts->core;
+}
+
+static bool is_stale(const struct facts *facts)
+{
+    const char *record = find_record(facts);
+    uint32_t own_id = find_nodes(facts)->own_id;
+
+    return own_id != 0 && fields_find(record, "current") != NULL && !fields_has_id(record, "current", own_id);
+}
+
+static void find_current_nodes(const struct facts *facts, struct sides *sides)
+{
+    const char *record = find_record(facts), *ids = fields_find(record, "current");
     char absent[FIELDS_SIZE] = "", apart[FIELDS_SIZE] = "";
 
     for (uint32_t id; (id = fields_next_id(&ids)) != 0;) {
-        const struct node_facts *node = facts_node(core, id);
+        const struct node_facts *node = facts_node(&facts->core, id);
 
         if (node != NULL && node->is_member)
-            sides.has_current_member = true;
+            sides->has_current_member = true;
         else if (fields_has_id(facts->device.presence, "connected", id))
             fields_add_id(apart, "nodes", id);
         else
             fields_add_id(absent, "nodes", id);
     }
-    sides.absent = words_field(core, absent, "nodes");
-    sides.apart = words_field(core, apart, "nodes");
+    sides->current = words_field(find_nodes(facts), record, "current");
+    sides->absent = words_field(find_nodes(facts), absent, "nodes");
+    sides->apart = words_field(find_nodes(facts), apart, "nodes");
+}
+
+static struct sides find_sides(const struct facts *facts)
+{
+    const struct core_facts *core = find_nodes(facts);
+    const char *record = find_record(facts);
+    struct sides sides = {.is_stale = is_stale(facts), .is_pair = facts_count_configured(core) <= 2};
+    bool is_stopped = facts->core.state == SOURCE_ABSENT, may_run_stale[FACTS_NODES_MAX] = {false};
+
+    find_current_nodes(facts, &sides);
     for (uint32_t i = 0; i < core->node_count; i++) {
         const struct node_facts *node = &core->nodes[i];
         bool runs = node->is_member || fields_has_id(facts->device.presence, "connected", node->id);
 
-        sides.runs_stale[i] = runs && !fields_has_id(record, "current", node->id);
+        may_run_stale[i] = (runs || is_stopped) && !fields_has_id(record, "current", node->id);
     }
+    sides.stale = words_chosen(core, may_run_stale, "and");
+    if (is_stopped)
+        sides.confirm_off = rescue_command_for(core, fields_find(record, "current"));
+    else if (rescue_is_possible(facts))
+        rescue_add_command(facts, sides.confirm_off.text, sizeof(sides.confirm_off.text));
     return sides;
+}
+
+/* ---- a node without quorum ---- */
+
+static bool vote_is_elsewhere(const struct facts *facts)
+{
+    return vote_went_elsewhere(facts, (bool[FACTS_NODES_MAX]){false});
 }
 
 bool start_order_matters(const struct facts *facts)
 {
     const struct cause *cause = &facts->device.cause;
 
-    if (facts->device.promised || fields_find(stale_record(facts), "current") == NULL)
+    if (facts->device.promised || fields_find(find_record(facts), "current") == NULL)
         return false;
     if (vote_waits_for_data(cause) || cause->rule == RULE_NO_HALF)
         return true;
-    return (cause->vote == VOTE_WITHHELD || cause->vote == VOTE_MINORITY) &&
-           stale_is_node(facts, facts->core.own_id);
+    if ((cause->vote == VOTE_WITHHELD || cause->vote == VOTE_MINORITY) && is_stale(facts))
+        return true;
+    /*
+     * The order also holds while the arbiter has not decided yet, or is out of reach. But if current nodes
+     * are connected to the arbiter, they are about to get the vote, or have it.
+     */
+    return stale_may_have_promotable(facts) && cause->vote != VOTE_REFUSED &&
+           find_sides(facts).apart.count == 0;
+}
+
+bool start_order_is_unknown(const struct facts *facts)
+{
+    bool nobody_is_stale =
+        stale_rule_is_in_force(facts) && fields_find(find_record(facts), "current") == NULL;
+
+    return stale_may_have_promotable(facts) && words_missing(&facts->core).count > 0 && !nobody_is_stale &&
+           !start_order_matters(facts) && !vote_is_elsewhere(facts);
 }
 
 /* Returns what brings the current nodes into this ring, as a clause such as "start n3 and n4". */
-static struct words bring_back(const struct sides *sides)
+static struct words bring_back(const struct facts *facts, const struct sides *sides)
 {
     struct words clause = {0};
 
@@ -76,79 +131,46 @@ static struct words bring_back(const struct sides *sides)
         SAY(clause.text, "start %s", sides->absent.text);
     else if (sides->apart.count > 0)
         SAY(clause.text, "fix the network to %s", sides->apart.text);
+    else if (facts->device.cause.vote == VOTE_UNDECIDED)
+        SAY(clause.text, "wait for the arbiter's vote");
     else
         SAY(clause.text, "make sure that %s can reach the arbiter", sides->current.text);
     return clause;
 }
 
-/*
- * Says how to stop the stale nodes that are running. The units are disabled first, because Pacemaker fences
- * its own node if a stop fails, and the node would then boot and rejoin. The sync makes sure that this change
- * survives if fencing cuts the power.
- */
-static void say_how_to_keep_out(const struct facts *facts, const struct sides *sides, struct finding *f)
+static bool current_nodes_are_too_few(const struct facts *facts, const struct sides *sides)
 {
-    struct words stale = words_chosen(&facts->core, sides->runs_stale, "and"), where = {0};
-    const char *current = sides->current.text;
-    bool is_only_here = sides->is_stale && stale.count == 1;
-
-    if (is_only_here)
-        SAY(where.text, "here");
-    else
-        SAY(where.text, "on %s", stale.text);
-    remedy_add(f, "With Galera or DRBD's fence handler, start %s now: these agents wait for their peer.",
-               sides->is_pair ? current : "all nodes");
-    if (sides->is_pair)
-        remedy_add(f, "Any other agent may promote this node if it meets %s too soon.", current);
-    else
-        remedy_add(f, "Any other agent may promote a stale node, so only %s may run at first.", current);
-    remedy_add(
-        f, "%s `systemctl disable " CLUSTER_UNITS "; sync` %s, and then `systemctl stop " CLUSTER_UNITS "`.",
-        sides->is_pair ? "So run" : "Run", where.text);
-    stale_add_replica_exception(sides->current, f->remedy.text, sizeof(f->remedy.text));
-    remedy_add(f,
-               "Otherwise %s, and wait until the services have fully started%s. If they do not, repair what "
-               "`crm_mon -1rf` shows.",
-               bring_back(sides).text, sides->has_current_member ? "" : " there");
-    if (sides->is_pair) {
-        remedy_add(f,
-                   "If this node crashed as the primary, save its data, check the data on %s, and only then "
-                   "rebuild this node's copy.",
-                   current);
-        remedy_add(f, "Then start the units here, and enable those that were enabled.");
-        return;
-    }
-    remedy_add(f,
-               "If a stale node crashed as the primary, save its data, check the data on %s, and only then "
-               "rebuild its copy.",
-               current);
-    remedy_add(f, "Then start the units on the stale nodes, and enable those that were enabled.");
+    return sides->current.count + facts->core.device_votes < facts->core.quorum;
 }
 
-static void say_steps(const struct facts *facts, const struct sides *sides, struct finding *f)
+/* Says how to go on if no stale node has to be stopped first. */
+static void say_how_to_go_on(const struct facts *facts, const struct sides *sides, struct finding *f)
 {
     bool may_promote = stale_may_have_promotable(facts);
     const char *current = sides->current.text;
 
-    if (sides->current.count + facts->core.device_votes < facts->core.quorum) {
+    if (current_nodes_are_too_few(facts, sides)) {
         if (may_promote)
             remedy_add(f,
                        "%s cannot have quorum without a stale node, which may then be promoted. So save the "
                        "data on %s before the nodes meet.",
                        current, current);
         remedy_add(f, "Switch the missing nodes on, or fix the network to them.");
-    } else if (may_promote && words_chosen(&facts->core, sides->runs_stale, "and").count > 0) {
-        say_how_to_keep_out(facts, sides, f);
     } else if (sides->has_current_member) {
-        remedy_add(f, "%s had quorum last, so %s. Start other nodes once the services have fully started.",
-                   current, bring_back(sides).text);
+        remedy_add(f,
+                   "%s had quorum last, so %s. Start other nodes only once the services have fully started.",
+                   current, bring_back(facts, sides).text);
         if (may_promote)
-            stale_add_order_exceptions(sides->current, f->remedy.text, sizeof(f->remedy.text));
+            remedy_add(f, "%s", stale_order_exceptions(sides->current).text);
     } else if (sides->apart.count == 0) {
         remedy_add(f, "Switch %s on, or fix the network.", current);
     } else {
-        remedy_add(f, "To keep the latest data, %s.", bring_back(sides).text);
+        remedy_add(f, "To keep the latest data, %s.", bring_back(facts, sides).text);
     }
+    if (!sides->has_current_member)
+        remedy_add(f, "Going on without %s loses the latest writes, if any service ran there.", current);
+    if (facts->device.cause.vote != VOTE_UNDECIDED)
+        say_way_out(facts, f);
 }
 
 void start_order_say(const struct facts *facts, struct finding *f)
@@ -158,11 +180,13 @@ void start_order_say(const struct facts *facts, struct finding *f)
 
     if (leased.count > 0 && !facts_missing_were_shut_down(facts))
         remedy_add(f, "The services may be running on %s, without the arbiter.", leased.text);
-    say_steps(facts, &sides, f);
-    if (!sides.has_current_member)
-        remedy_add(f, "Going on without %s loses the latest writes, if any service ran there.",
-                   sides.current.text);
-    say_way_out(facts, f);
+    if (vote_waits_for_data(&facts->device.cause))
+        remedy_add(f, "The wait does not end by itself.");
+    if (stale_may_have_promotable(facts) && sides.stale.count > 0 &&
+        !current_nodes_are_too_few(facts, &sides))
+        way_out_say(facts, &sides, f);
+    else
+        say_how_to_go_on(facts, &sides, f);
 }
 
 void start_order_say_briefly(const struct facts *facts, struct finding *f)
@@ -178,8 +202,108 @@ void start_order_say_briefly(const struct facts *facts, struct finding *f)
         SAY(f->short_what, "%s had quorum last.", sides.current.text);
     /* The steps and their exceptions do not fit into a notification. */
     if (stale_may_have_promotable(facts))
-        SAY(f->short_remedy, "Run `quorate doctor` here before you start %s, or an old copy may be promoted.",
-            sides.is_pair ? sides.current.text : "another node");
+        SAY(f->short_remedy,
+            "Before you start %s, run `quorate doctor` here, or an old copy may be promoted.",
+            sides.is_pair && sides.is_stale ? sides.current.text : "another node");
     else if (sides.absent.count > 0)
         SAY(f->short_remedy, "Start %s.", sides.absent.text);
+}
+
+/* ---- a node on which something is stopped ---- */
+
+bool start_order_keeps_out(const struct facts *facts)
+{
+    if (facts->core.quorate || !stale_may_have_promotable(facts) || !is_stale(facts))
+        return false;
+    return facts->core.state == SOURCE_ABSENT || start_order_matters(facts);
+}
+
+/*
+ * States the condition for starting here, on a node that does not know whether its own copy is old. It does
+ * not ask which node was the primary: after an unattended failover, people remember the one that crashed.
+ */
+static void say_order_as_condition(const char *units, struct finding *f)
+{
+    remedy_add(f, "The node that had quorum last has to start first, or an old copy may be promoted.");
+    remedy_add(f, STALE_AGENTS_THAT_WAIT);
+    remedy_branch(
+        f,
+        "If the services have fully started on another node, or if this node had quorum last and no "
+        "other node is running, run `systemctl start %s` here.",
+        units);
+    remedy_branch(f, "Otherwise, or if you do not know, follow %s.", words_guide(GUIDE_REPLICATED_DATA).text);
+}
+
+void start_order_say_start_node(const struct facts *facts, struct finding *f)
+{
+    struct words units = node_units(facts);
+
+    if (start_order_keeps_out(facts)) {
+        const struct sides sides = find_sides(facts);
+
+        remedy_add(f,
+                   "%s may have newer data. So this node must stay out until the services have fully started "
+                   "there.",
+                   sides.current.text);
+        way_out_say(facts, &sides, f);
+        SAY(f->short_remedy, "%s may have newer data. Before you start anything, run `quorate doctor` here.",
+            sides.current.text);
+    } else if (stale_may_have_promotable(facts)) {
+        say_order_as_condition(units.text, f);
+        SAY(f->short_remedy,
+            "Before you start it, run `quorate doctor` here, or an old copy may be promoted.");
+    } else {
+        /* The steps for removing a node disable its units. */
+        if (facts->device_unit.known && facts->core_is_manual && !facts->device_unit.starts_at_boot)
+            remedy_add(f, "Unless you are removing this node from the cluster, run `systemctl start %s`.",
+                       units.text);
+        else
+            remedy_add(f, "Run `systemctl start %s`.", units.text);
+        SAY(f->short_remedy, "Run `systemctl start %s` here.", units.text);
+    }
+}
+
+void start_order_say_start_manager(const struct facts *facts, bool everywhere, struct finding *f)
+{
+    /* A node that has quorum alone has the only copy that Pacemaker could promote. */
+    bool is_alone = facts->core.quorate && facts_count_nodes(&facts->core, facts_is_member) == 1;
+
+    if (start_order_keeps_out(facts))
+        remedy_add(f,
+                   "Leave Pacemaker stopped for now, because %s may have newer data. `quorate` here shows "
+                   "the steps.",
+                   find_sides(facts).current.text);
+    else if (stale_may_have_promotable(facts) && !is_alone)
+        say_order_as_condition("pacemaker", f);
+    else if (everywhere)
+        remedy_add(f, "Run `systemctl start pacemaker` on %s.",
+                   words_nodes(&facts->core, facts_is_member).text);
+    else
+        remedy_add(f, "Run `systemctl start pacemaker`.");
+}
+
+/* ---- a node with quorum ---- */
+
+bool start_order_suspects(const struct facts *facts, const struct node_facts *node)
+{
+    /* Only the arbiter can say that a node is current. Under "wait", it names no node if all of them are. */
+    bool is_current =
+        !stale_is_node(facts, node->id) &&
+        (stale_rule_is_in_force(facts) || fields_find(facts->device.presence, "current") != NULL);
+
+    return stale_may_have_promotable(facts) && !is_current;
+}
+
+bool start_order_holds_back(const struct facts *facts, const struct node_facts *node)
+{
+    return start_order_suspects(facts, node) && !outages_have_primary(facts);
+}
+
+bool start_order_holds_any_back(const struct facts *facts)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        if (facts_is_missing(&facts->core.nodes[i]) && start_order_holds_back(facts, &facts->core.nodes[i]))
+            return true;
+    }
+    return false;
 }

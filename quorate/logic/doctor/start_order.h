@@ -1,14 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Says how to get quorum back while some nodes are stale, without having an old copy of the data promoted.
- * These are the steps of "Start a cluster that has stopped" in docs/howto/replicated-data.md. Does no I/O.
+ * Says in which order to start the nodes, so that no old copy of the data is promoted. Does no I/O.
+ *
+ * The administrator may ask any host at any step of "Start a cluster that has stopped" in
+ * docs/howto/replicated-data.md. So every check that advises starting a node or its Pacemaker asks this file
+ * first. way_out.h has the steps for a stale node that waits.
  */
 #ifndef QUORATE_QUORATE_LOGIC_DOCTOR_START_ORDER_H
 #define QUORATE_QUORATE_LOGIC_DOCTOR_START_ORDER_H
 
 #include "quorate/logic/doctor/finding.h"
 
-/* Returns whether the order matters: this node has no vote, none is known elsewhere, and a node is stale. */
+/* ---- a node without quorum ---- */
+
+/* Returns whether the order is known: this node has no vote, none is known elsewhere, and a node is stale. */
 bool start_order_matters(const struct facts *facts);
 
 /* Adds the steps to the finding's remedy. */
@@ -16,5 +21,30 @@ void start_order_say(const struct facts *facts, struct finding *f);
 
 /* Writes the finding's short texts, for a notification. */
 void start_order_say_briefly(const struct facts *facts, struct finding *f);
+
+/* Returns whether an old copy could be promoted, and this node does not know which nodes are stale. */
+bool start_order_is_unknown(const struct facts *facts);
+
+/* ---- a node on which something is stopped ---- */
+
+/* Returns whether this node is known to be stale, and has to stay out of the cluster for now. */
+bool start_order_keeps_out(const struct facts *facts);
+
+/* Adds when to start corosync and the other units here, and writes the short remedy. */
+void start_order_say_start_node(const struct facts *facts, struct finding *f);
+
+/* Adds when to start Pacemaker on this node, or with `everywhere` on all members. It runs on none of them. */
+void start_order_say_start_manager(const struct facts *facts, bool everywhere, struct finding *f);
+
+/* ---- a node with quorum ---- */
+
+/* Returns whether this other node may have an old copy, which could be promoted if the services restart. */
+bool start_order_suspects(const struct facts *facts, const struct node_facts *node);
+
+/* Returns whether that holds, and the services have not fully started, so that the node must stay out. */
+bool start_order_holds_back(const struct facts *facts, const struct node_facts *node);
+
+/* Returns whether a missing node must stay out. */
+bool start_order_holds_any_back(const struct facts *facts);
 
 #endif

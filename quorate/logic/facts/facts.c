@@ -180,6 +180,11 @@ const struct node_facts *facts_find_node(const struct core_facts *core, const ch
     return found;
 }
 
+bool facts_has_raised_votes(const struct node_facts *node)
+{
+    return node->is_member && node->configured_votes != 0 && node->votes > node->configured_votes;
+}
+
 bool facts_was_shut_down(const struct facts *facts, const struct node_facts *node)
 {
     return facts_is_missing(node) && node->left_without_device && facts_device_is_configured(facts);

@@ -110,8 +110,9 @@ struct link_facts {
 struct node_facts {
     uint32_t id;
     uint32_t votes;
-    bool is_configured; /* the node is in the node list */
-    bool is_member;     /* the node is in this host's ring */
+    uint32_t configured_votes; /* by the node list; 0 if the node is not in it */
+    bool is_configured;        /* the node is in the node list */
+    bool is_member;            /* the node is in this host's ring */
     /* The node is a member, and its device is registered and alive. */
     bool has_device;
     /* The node is a member, and its device casts the vote. */
@@ -646,6 +647,9 @@ uint32_t facts_all_votes(const struct core_facts *core);
 
 /* Returns whether the vote was forced by quorate confirm-off, without the arbiter. */
 bool facts_vote_is_forced(const struct facts *facts);
+
+/* Returns whether a member has more votes than the node list gives it, as when quorum is forced by hand. */
+bool facts_has_raised_votes(const struct node_facts *node);
 
 /* Returns the node with this ID, or NULL. */
 const struct node_facts *facts_node(const struct core_facts *core, uint32_t id);

@@ -416,6 +416,23 @@ static void warn_of_transition(const struct facts *facts, struct plan *plan, str
              names.text);
 }
 
+/*
+ * Says which writes may be lost if the change gives a waiting node quorum. It can do so once the nodes that
+ * it waits for have been removed from the node list, and then has the effect of `quorate confirm-off`.
+ */
+static void warn_of_loss(const struct facts *facts, struct plan *plan, struct q_buf *out)
+{
+    char loss[FACTS_WHY_SIZE] = "";
+
+    stale_add_loss(facts, loss, sizeof(loss));
+    if (stale_is_node(facts, facts->core.own_id)) {
+        warn(plan, out, "%s", loss);
+    } else if (loss[0] != '\0') {
+        text_append(out, "\n");
+        words_wrap(out, "", loss);
+    }
+}
+
 static void compare_findings(const struct facts *facts, struct plan *plan, struct q_buf *out)
 {
     findings_find(facts, &plan->findings_before);
@@ -514,6 +531,8 @@ enum q_err plan_make(const struct facts *facts, enum conf_action action, const s
     }
     if (plan->changes_config && facts->core.quorate)
         compare_outlooks(facts, plan, out);
+    if (plan->changes_config && !facts->core.quorate)
+        warn_of_loss(facts, plan, out);
     warn_of_transition(facts, plan, out);
     if (plan->changes_config) {
         compare_findings(facts, plan, out);

@@ -3,7 +3,9 @@
 
 #include <string.h>
 
+#include "quorate/logic/doctor/missing.h"
 #include "quorate/logic/doctor/outages.h"
+#include "quorate/logic/doctor/start_order.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/services.h"
@@ -51,6 +53,9 @@ static void say_why_no_quorum(const struct facts *facts, const struct findings *
 
     if (findings->problems > 0 && !is_first(findings, CHECK_NO_QUORUM)) {
         tell(findings, 0, headline);
+    } else if (findings->problems > 0 && findings->list[0].is_planned) {
+        SAY(headline->cause, "It is starting, and has not joined %s yet.", missing.text);
+        headline->tells_vote = true;
     } else if (device->promised || (device->connected && !device->votes_yes && device->is_ours)) {
         say_vote(facts, headline);
     } else if (missing.count > 0) {
@@ -78,7 +83,7 @@ static void say_countdown(const struct facts *facts, const char *own_name, struc
 
     headline->state = HEADLINE_DOWN;
     SAY(headline->text, "%s loses quorum in %s", own_name, text_duration(headline->countdown_s).text);
-    if (missing.count == 0)
+    if (missing.count == 0 || start_order_holds_any_back(facts))
         SAY(headline->cause, "It has lost the arbiter. Bring it back before then.");
     else
         SAY(headline->cause,
@@ -105,7 +110,7 @@ static bool is_crash(const struct facts *facts, const struct findings *findings)
     const struct finding *missing = findings_of_check(findings, CHECK_NODE_MISSING, NULL);
 
     if (missing == NULL || missing->silenced || facts_missing_were_shut_down(facts) ||
-        vote_saw_split(facts) || facts_vote_is_forced(facts))
+        missing_any_is_cut_off(facts) || facts_vote_is_forced(facts))
         return false;
     return is_first(findings, CHECK_NODE_MISSING) || is_first(findings, CHECK_SERVICE_PENDING);
 }
@@ -120,6 +125,26 @@ static void say_crash(const struct facts *facts, const struct findings *findings
     SAY(headline->cause, "%s%s has quorum%s.", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster,
         outages_list(facts, STATES_UNSETTLED).count > 0 ? ", and waits for its services" : "");
     cover(findings, CHECK_NODE_MISSING, headline);
+    /* A node that is starting looks like a split to the arbiter, whose reason would only mislead. */
+    headline->tells_vote = vote_saw_split(facts);
+}
+
+/* Returns what is wrong with a cluster that has quorum, as a clause that follows "but". */
+static const char *name_problem(const struct facts *facts, const struct findings *findings)
+{
+    uint32_t missing = words_missing(&facts->core).count;
+
+    if (missing_any_is_cut_off(facts))
+        return "is split";
+    if (is_first(findings, CHECK_ARBITER) && findings->list[0].is_planned)
+        return "its arbiter was shut down";
+    if (is_first(findings, CHECK_ARBITER))
+        return "this node has lost the arbiter";
+    if (is_first(findings, CHECK_NODE_MISSING))
+        return missing == 1 ? "lacks a node" : "lacks some nodes";
+    if (is_first(findings, CHECK_MAY_BE_STALE))
+        return "may have old data";
+    return "needs attention";
 }
 
 static void find_for_node(const struct facts *facts, const struct findings *findings,
@@ -162,12 +187,12 @@ static void find_for_node(const struct facts *facts, const struct findings *find
         else if (facts_vote_is_forced(facts))
             SAY(headline->text, "has quorum only because it was forced");
         else
-            SAY(headline->text, "has quorum, but needs attention");
+            SAY(headline->text, "has quorum, but %s", name_problem(facts, findings));
         if (facts_missing_were_shut_down(facts) &&
             (findings->problems == 0 || is_first(findings, CHECK_NODE_MISSING))) {
             SAY(headline->cause, "%s.", words_shut_down(core).text);
             cover(findings, CHECK_NODE_MISSING, headline);
-        } else if (vote_saw_split(facts)) {
+        } else if (vote_saw_split(facts) && missing_any_is_cut_off(facts)) {
             say_vote(facts, headline);
         } else if (missing.count > 0 && (findings->problems == 0 || is_first(findings, CHECK_NODE_MISSING))) {
             SAY(headline->cause, "%s %s missing.", missing.text, missing.count == 1 ? "is" : "are");

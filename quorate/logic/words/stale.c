@@ -92,23 +92,6 @@ void stale_add_outvoted(struct words winners, struct words newer, char *text, si
     words_continue(text, size, sentence.text);
 }
 
-/* Under "wait", the side that has lost is stale by now too, so the winners' exit alone moves no vote. */
-void stale_add_how_to_move_vote(struct words winners, struct words newer, bool waits, char *text, size_t size)
-{
-    struct words steps = {0};
-
-    if (waits)
-        SAY(steps.text,
-            "To go on with the data of %s, shut %s down, and then run `quorate confirm-off NODE` on a node "
-            "that "
-            "waits.",
-            newer.text, winners.text);
-    else
-        SAY(steps.text, "To move the vote to %s, shut %s down.", newer.text, winners.text);
-    SAY(steps.text, " Before the sides meet again, save the data of both.");
-    words_continue(text, size, steps.text);
-}
-
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size)
 {
     uint32_t since_s = fields_number(fields, "since");
@@ -128,21 +111,6 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
               words_time(since_s).minute);
 }
 
-/*
- * Such a node has quorum, but receives no data. The text must not suggest confirm-off: after an unattended
- * failover, people remember the crashed node as the primary. The guide has them read the logs instead.
- */
-void stale_add_replica_exception(struct words current, char *text, size_t size)
-{
-    struct words exception = {0};
-
-    SAY(exception.text,
-        "If %s%s may have had no working replica when another node was last the primary, as in standby or "
-        "after a failure, first read the guide \"Replicated data\".",
-        current.count == 1 ? "" : "one of ", current.text);
-    words_continue(text, size, exception.text);
-}
-
 void stale_add_newer_data(const char *fields, struct words current, char *text, size_t size)
 {
     struct words sentence = {0};
@@ -155,33 +123,20 @@ void stale_add_newer_data(const char *fields, struct words current, char *text, 
 }
 
 /*
- * Galera and DRBD's fence handler promote nothing until they have met their peer, and then choose the right
- * copy themselves. That advice has to go by the agent: if it went by how long nothing has been promoted, a
- * PostgreSQL that is slow to recover would lose to its stale copy.
+ * A current node may have had quorum without receiving any data. The text must not suggest confirm-off for
+ * that: after an unattended failover, people remember the crashed node as the primary. The guide has them
+ * read the logs instead.
  */
-void stale_add_order_exceptions(struct words current, char *text, size_t size)
+struct words stale_order_exceptions(struct words current)
 {
-    words_continue(text, size, "With Galera or DRBD's fence handler, start all nodes instead.");
-    stale_add_replica_exception(current, text, size);
-}
+    struct words exceptions = {0};
 
-/*
- * The order matters: nodes that start together have quorum without the arbiter's vote, and the resource
- * manager may then promote a stale node. The text does not promise that the first node has the latest data,
- * because the arbiter knows only who had quorum.
- */
-void stale_add_start_order(struct words current, bool may_have_promotable, char *text, size_t size)
-{
-    struct words order = {0};
-
-    if (current.count == 0)
-        return;
-    SAY(order.text,
-        "%s had quorum last, so start %s first, and the others once the services have fully started.",
-        current.text, current.count == 1 ? current.text : "them");
-    if (may_have_promotable)
-        stale_add_order_exceptions(current, order.text, sizeof(order.text));
-    words_continue(text, size, order.text);
+    SAY(exceptions.text,
+        STALE_AGENTS_THAT_WAIT
+        " If %s%s may have had no working replica when another node was last the primary, as in standby or "
+        "after a failure, first read %s.",
+        current.count == 1 ? "" : "one of ", current.text, words_guide(GUIDE_REPLICATED_DATA).text);
+    return exceptions;
 }
 
 /*

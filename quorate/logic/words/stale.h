@@ -33,30 +33,24 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size);
 /* Appends that the vote has gone to `winners`, although the refused nodes `newer` had quorum before them. */
 void stale_add_outvoted(struct words winners, struct words newer, char *text, size_t size);
 
-/* Appends how to move the vote from `winners` to `newer`. `waits` says whether the rule is in force. */
-void stale_add_how_to_move_vote(struct words winners, struct words newer, bool waits, char *text,
-                                size_t size);
-
 /*
  * Appends why the arbiter waits for the `current` nodes. If `fields` has the time since which they ran alone,
  * appends that too.
  */
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size);
 
-/* Appends that the order of starting may be wrong if the `current` nodes had no working replica. */
-void stale_add_replica_exception(struct words current, char *text, size_t size);
-
 /* Appends that the `current` nodes may have newer data, where that is not the arbiter's reason to refuse. */
 void stale_add_newer_data(const char *fields, struct words current, char *text, size_t size);
 
-/* Appends all cases in which the `current` nodes should not start first. */
-void stale_add_order_exceptions(struct words current, char *text, size_t size);
-
 /*
- * Appends in which order to start a cluster that has stopped, if there are `current` nodes. With
- * `may_have_promotable`, it also names the exceptions to that order.
+ * Galera and DRBD's fence handler promote nothing until they have met their peer, and then choose the right
+ * copy themselves. That advice has to go by the agent: if it went by how long nothing has been promoted, a
+ * PostgreSQL that is slow to recover would lose to its stale copy.
  */
-void stale_add_start_order(struct words current, bool may_have_promotable, char *text, size_t size);
+#define STALE_AGENTS_THAT_WAIT "With Galera or DRBD's fence handler, start all nodes instead."
+
+/* Returns all cases in which the `current` nodes should not start first. */
+struct words stale_order_exceptions(struct words current);
 
 /* Appends which writes may be lost if this node gets quorum without the missing ones. */
 void stale_add_loss(const struct facts *facts, char *text, size_t size);

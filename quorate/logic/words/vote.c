@@ -319,7 +319,10 @@ void vote_sentence(const struct core_facts *core, const struct cause *cause, cha
     struct decision decision;
 
     text[0] = '\0';
-    if (cause->line[0] == '\0' || add_extended_lease(cause, text, size))
+    if (cause->line[0] == '\0')
+        return;
+    /* An extended lease is more worth telling than a decision against nobody, but must not hide a split. */
+    if (!vote_tells_of_split(core, cause) && add_extended_lease(cause, text, size))
         return;
     if (read_decision(core, cause, &decision)) {
         add_decision(core, cause, &decision, text, size);

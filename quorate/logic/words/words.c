@@ -18,6 +18,7 @@
 
 static size_t line_columns = 80;
 static const char *command_style[2] = {"", ""};
+static const char *documents = Q_DOCDIR;
 
 void words_set_columns(unsigned columns)
 {
@@ -28,6 +29,19 @@ void words_set_command_style(const char *before, const char *after)
 {
     command_style[0] = before;
     command_style[1] = after;
+}
+
+void words_set_documents(const char *directory)
+{
+    documents = directory;
+}
+
+struct words words_guide(const char *name)
+{
+    struct words path = {0};
+
+    SAY(path.text, "%s/howto/%s.md", documents, name);
+    return path;
 }
 
 static size_t count_marks(const char *text)

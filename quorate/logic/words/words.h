@@ -118,6 +118,14 @@ void words_set_time_zone(int64_t (*offset_s)(int64_t time_s));
 /* Returns the ending of a plural, as in "1 vote" and "2 votes". */
 const char *words_plural(uint64_t count);
 
+#define GUIDE_REPLICATED_DATA "replicated-data"
+
+/* Returns the path at which a guide of docs/howto is installed. */
+struct words words_guide(const char *name);
+
+/* Sets the directory of the documents, so that a test's output does not depend on the build's prefix. */
+void words_set_documents(const char *directory);
+
 /* Sets the width of the terminal, for all paragraphs from now on. It is 80 until this is called. */
 void words_set_columns(unsigned columns);
 
