@@ -91,6 +91,10 @@ soak-database: test-build ## the rows that PostgreSQL and Redis lose in 31 cases
 	@.ci/packages database
 	@$(SCRIPT_ENV) tests/bench/database.py $(if $(ROWS),--only $(ROWS))
 
+soak-way-out: test-build ## an administrator obeys every host while stale nodes wait, with PostgreSQL: 12 minutes
+	@.ci/packages database
+	@$(PYTEST) -n $$(($(JOBS) + 1)) -m soak tests/integration/way_out
+
 soak-etcd: test-build ## random faults of several arbiters and of etcd: an hour
 	@.ci/packages daemons
 	@Q_CHAOS_S=$${Q_CHAOS_S:-3600} Q_CHAOS_SEED=$${Q_CHAOS_SEED:-$$RANDOM} $(PYTEST) -rP --time-limit=0 -k several_chaos

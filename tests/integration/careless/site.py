@@ -20,7 +20,7 @@ _DISK = {"default": "/etc/default", "units": "/etc/systemd/system"}
 _SAVED = ("etc", *_DISK)
 _HEALTHY_S = 100
 
-_OF_THE_LAB = ("pauses", "latency", "link_unstable", "packets_lost", "vote_losses", "quorum_losses")
+OF_THE_LAB = ("pauses", "latency", "link_unstable", "packets_lost", "vote_losses", "quorum_losses")
 """Silenced: a busy machine causes these, and so do the reboots and partitions with which a round tests an answer."""
 
 
@@ -38,7 +38,7 @@ def copy_programs(target):
     runner.compile_c("quick-keys.c", target / "quick-keys.so", "-shared", "-fPIC")
 
 
-def _install(programs):
+def install(programs):
     """Into the sandbox's overlays, for all of its hosts."""
     _INSTALLED.mkdir()
     isolate.mount(programs, _INSTALLED, None, isolate.MS_BIND)
@@ -145,7 +145,7 @@ class Site:
     """Two nodes that have joined their arbiter, all healthy, and a spare machine on the arbiter's network."""
 
     def __init__(self, lab, programs, before_join=lambda site: None):
-        _install(programs)
+        install(programs)
         self.lab = lab
         totem = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
         self.cluster = lab.cluster(device=False, real_time=True, start=False, totem=totem, quorum={"two_node": 1})
@@ -153,7 +153,7 @@ class Site:
         self.arbiter = Machine(lab, lab.host("arbiter", {"arb": 254}))
         self.spare = Machine(lab, lab.host("spare", {"arb": 253}))
         self.machines = [*self.nodes, self.arbiter]
-        self.arbiter.run("; ".join(f"quorate silence {name}" for name in _OF_THE_LAB), ok=True)
+        self.arbiter.run("; ".join(f"quorate silence {name}" for name in OF_THE_LAB), ok=True)
         self.arbiter.run(f"{_QUICK_KEYS} corosync-qnetd-certutil -i; systemctl enable --now corosync-qnetd", ok=True)
         for machine in self.nodes:
             machine.run(

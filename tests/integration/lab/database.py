@@ -48,7 +48,8 @@ class Database(abc.ABC):
         """The nodes that do not start the cluster when they boot after fencing."""
         self.broken = set()
         """(net, node ID) of each cable that is pulled."""
-        resources += self._create(self.nodes[primary], self.nodes[3 - primary]) + pacemaker.FENCE_DEVICE
+        fence_device = pacemaker.FENCE_DEVICE.replace("n1 n2", " ".join(f"n{i}" for i in self.nodes))
+        resources += self._create(self.nodes[primary], self.nodes[3 - primary]) + fence_device
         cib = pacemaker.cib(self.nodes, resources, constraints, {"stonith-enabled": "true"})
         for node in self.nodes.values():
             self.lab.wires.plug(node.host, CLIENT_NET, node.id)
@@ -85,10 +86,15 @@ class Database(abc.ABC):
 
     # ---- what happens to the nodes ----
 
-    def start_manager(self, node: Node, cib: str | None = None) -> None:
+    @staticmethod
+    def prepare_manager(node: Node) -> None:
+        """Do for Pacemaker what a boot does."""
         node.host.path("log", "fence").unlink(missing_ok=True)
         node.host.run(["/usr/bin/mkdir", "/run/resource-agents"], ok=True)
         pacemaker.add_fence_agent(node, 0, _ASK_FOR_FENCING)
+
+    def start_manager(self, node: Node, cib: str | None = None) -> None:
+        self.prepare_manager(node)
         self.managers[node.id] = pacemaker.start(node, cib)
 
     def pull(self, net: str, i: int) -> None:

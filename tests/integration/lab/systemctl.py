@@ -5,7 +5,7 @@
 Supports what pcs uses, with the machine's own unit files and those in /run/systemd/system: start, stop, restart, kill,
 enable, disable, is-active, is-enabled, cat, list-unit-files. In a unit it evaluates ExecStart, ExecStop,
 EnvironmentFile, Type=notify (start returns when the daemon says that it is ready), User, StateDirectory,
-RuntimeDirectory and Requires, the last both ways. Enabled and running units are recorded under /run/units.
+RuntimeDirectory, SendSIGKILL and Requires, the last both ways. Enabled and running units are recorded under /run/units.
 
 A host that has mounted its own /etc/systemd/system gets the links of enabled units there, and can have drop-ins and
 masks. One that has /var/log/units keeps the logs there.
@@ -13,6 +13,7 @@ masks. One that has /var/log/units keeps the logs there.
 
 from __future__ import annotations
 
+import math
 import os
 import pathlib
 import shlex
@@ -164,7 +165,7 @@ class Unit:
                 check=False,
             )
         for number in (signal.SIGTERM, signal.SIGKILL):
-            end = time.monotonic() + STOP_S
+            end = time.monotonic() + (math.inf if self.one("SendSIGKILL") == "no" else STOP_S)
             if self.pid():
                 os.kill(pid, number)
             while self.pid() and time.monotonic() < end:
