@@ -98,26 +98,68 @@ static bool is_instance(const struct facts *facts, const struct service *service
     return service->cause == CAUSE_NONE;
 }
 
-struct words services_on(const struct facts *facts, const struct node_facts *node, enum instance_state state)
+/*
+ * Returns whether the instance belongs to a promotable service, on a node that neither has nor is getting its
+ * promoted role. An instance that starts, stops or has failed while there is no primary may be meant as one.
+ */
+static bool is_replica(const struct services_report *report, const struct service *instance)
 {
-    const struct services_report *report = &facts->services;
-    const struct services_node *place = services_node(facts, node);
-    struct word_list list = {0};
+    const struct service_summary *service = &report->summaries[instance->summary];
+    bool is_started = instance->state == INSTANCE_RUNNING || instance->state == INSTANCE_UNPROVEN ||
+                      instance->state == INSTANCE_UNMONITORED;
 
+    if (!service->is_promotable && !service->needs_promotion)
+        return false;
+    /* A bundle has several instances on a node, of which only one is promoted. */
     for (const struct service *one = report->services; one < report->services + report->service_count;
          one++) {
-        const struct service *issue = service_issue(report, &report->summaries[one->summary]);
+        if (one->summary == instance->summary && one->node_bit == instance->node_bit &&
+            (one->is_promoted || one->state == INSTANCE_PROMOTING))
+            return false;
+    }
+    return is_started || service_issue(report, service) == NULL;
+}
+
+/* Adds a member's instances in this state to the list, except for replicas. */
+static void list_instances(const struct services_report *report, const struct services_node *place,
+                           enum instance_state state, struct word_list *list)
+{
+    for (const struct service *one = report->services; one < report->services + report->service_count;
+         one++) {
         struct words name = words_name(one->name);
 
-        if (report->nodes + one->node != place || one->state != state)
+        if (report->nodes + one->node != place || one->state != state || is_replica(report, one))
             continue;
         if (one->is_promoted)
             SAY(name.text, " (promoted)");
-        else if (state == INSTANCE_RUNNING && issue != NULL &&
-                 report->summaries[one->summary].needs_promotion)
-            SAY(name.text, " (not promoted)");
-        words_list_add(&list, name.text);
+        words_list_add(list, name.text);
     }
+}
+
+/* Adds a member's replicas in this state to the list. The parts of a bundle are one replica. */
+static void list_replicas(const struct services_report *report, const struct services_node *place,
+                          enum instance_state state, struct word_list *list)
+{
+    bool is_listed[SERVICES_MAX] = {0};
+
+    for (const struct service *one = report->services; one < report->services + report->service_count;
+         one++) {
+        struct words name = {0};
+
+        if (report->nodes + one->node != place || one->state != state || is_listed[one->summary] ||
+            !is_replica(report, one))
+            continue;
+        is_listed[one->summary] = true;
+        SAY(name.text, "a replica of %s", words_name(report->summaries[one->summary].name).text);
+        words_list_add(list, name.text);
+    }
+}
+
+struct words services_on(const struct facts *facts, const struct node_facts *node, enum instance_state state)
+{
+    struct word_list list = {0};
+
+    list_instances(&facts->services, services_node(facts, node), state, &list);
     return words_list(&list, "and");
 }
 
@@ -145,11 +187,13 @@ void services_describe_node(const struct facts *facts, const struct node_facts *
         return;
     SAY(clauses.text, "%s", place->unavailable);
     for (enum instance_state state = 0; state < INSTANCE_STATE_COUNT; state++) {
-        struct words list = services_on(facts, node, state);
+        struct word_list list = {0};
 
+        list_instances(&facts->services, place, state, &list);
+        list_replicas(&facts->services, place, state, &list);
         if (list.count > 0)
             SAY(clauses.text, "%s%s %s", clauses.text[0] != '\0' ? ", and " : "", services_verb(state),
-                list.text);
+                words_list(&list, "and").text);
     }
     words_add(text, size, "%s", clauses.text[0] != '\0' ? clauses.text : "runs no services");
 }

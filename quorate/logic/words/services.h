@@ -39,13 +39,16 @@ int64_t services_quorum_since(const struct facts *facts);
 /* Returns the mask of service_nodes(), without the nodes that have left the ring. */
 uint64_t services_present_nodes(const struct facts *facts, const struct service_summary *service);
 
-/* Lists a member's instances that are in this state: "db (promoted), web and 3 more". */
+/* Lists a member's instances that are in this state, without replicas: "db (promoted), web and 3 more". */
 struct words services_on(const struct facts *facts, const struct node_facts *node, enum instance_state state);
 
 /* Returns the verb for a node that has instances in this state, such as "runs" or "is starting". */
 const char *services_verb(enum instance_state state);
 
-/* Appends "runs db and web", "is in standby" or "runs no services". Appends nothing for an unknown node. */
+/*
+ * Appends "runs web and a replica of db", "is in standby" or "runs no services". Appends nothing for an
+ * unknown node.
+ */
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text,
                             size_t size);
 

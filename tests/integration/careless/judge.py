@@ -18,7 +18,8 @@ _START_S = 2 * PROBE_S
 BRIEF_S = 10
 """A service that dies again within this time has not worked."""
 _BAD_NEWS = re.compile(r"No services run|runs nowhere|promoted nowhere|(is|are) down|is (start|promot)ing|keeps fail")
-_SERVICE = rf"(?:{'|'.join(ROLES)})(?: \([a-z ]+\))?"
+_REPLICA = "a replica of "
+_SERVICE = rf"(?:{_REPLICA})?(?:{'|'.join(ROLES)})(?: \([a-z ]+\))?"
 
 
 class Sample(typing.NamedTuple):
@@ -125,13 +126,17 @@ class Record:
 
 
 def read_claims(text):
-    """Yields (node, service, is_promoted) for each "runs" in the text. Its subject is the last node before it."""
+    """Yields (node, service, is_promoted) for each "runs" in the text. Its subject is the last node before it.
+
+    To a reader, a node that "runs db" has the primary, unless the text speaks of a replica.
+    """
     for node, services in re.findall(
         rf"\b(n\d)\b(?:(?!\bn\d\b).)*? runs ({_SERVICE}(?:(?:,| and) {_SERVICE})*)", " ".join(text.split())
     ):
         for service in re.split(", | and ", services):
+            name = service.removeprefix(_REPLICA).split()[0]
             if "(failed)" not in service:
-                yield node, service.split()[0], "(promoted)" in service
+                yield node, name, ROLES[name] == "promoted" and not service.startswith(_REPLICA)
 
 
 def spells(samples, service):

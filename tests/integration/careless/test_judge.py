@@ -54,6 +54,11 @@ def test_claims_are_read_from_wrapped_rows():
     assert list(judge.read_claims(text)) == [("n2", "db", True), ("n2", "web", False)]
 
 
+def test_only_the_primary_may_be_said_to_run_a_promotable_service():
+    text = "n1 runs web and a replica\n of db. n2 runs db."
+    assert list(judge.read_claims(text)) == [("n1", "web", False), ("n1", "db", False), ("n2", "db", True)]
+
+
 @pytest.mark.parametrize(
     "time, body, lies",
     [(110, "n1 runs db.", 0), (135, "n1 runs db.", 1), (50, "n2 runs db.", 1), (135, "n1 is starting db.", 0)],
