@@ -98,6 +98,7 @@ static void add_end(const struct service_course *course, enum event_kind kind, i
     event->since_ms = interruption->began_ms;
     event->unknown_ms = interruption->unknown_ms;
     event->unnoticed_s = interruption->unnoticed_s;
+    event->is_late = interruption->is_start_late && kind != EVENT_SERVICE_DISABLED;
 }
 
 void course_peek(const struct service_course *course, struct course_events *events)
@@ -173,6 +174,8 @@ static void follow_interruption(struct service_course *course, const struct sigh
 {
     struct interruption *interruption = &course->interruption;
 
+    if (interruption->restarted_ms == 0)
+        interruption->is_start_late = sighting->gap_ms - sighting->halted_ms > COURSE_BRIEF_MS;
     if (sighting->state == SERVICE_RUNNING) {
         end_interruption(course, sighting, events);
         return;

@@ -12,7 +12,8 @@
  * has found the service, and not started it.
  *
  * A time in which the state is unknown neither begins nor ends an interruption. But it counts as a part of
- * the adjacent one, whose length is then only an upper limit.
+ * the adjacent one, whose length is then only an upper limit. The service may have worked for all of that
+ * time, as it does on the other node while a crashed node is away.
  *
  * All times are milliseconds since 1970.
  */
@@ -100,6 +101,8 @@ struct service_course {
         /* When and where the service was restarted, while it is not yet known to work. Otherwise 0. */
         int64_t restarted_ms;
         struct service_place restart_place;
+        /* The state was unknown just before the service was seen to run, so its start was not seen. */
+        bool is_start_late;
         /* The service was running before. If not, it is just being started, unless that becomes an outage. */
         bool has_run;
         bool is_outage, is_late, may_be_intended;

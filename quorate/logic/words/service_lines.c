@@ -65,7 +65,7 @@ static bool are_alike(const struct service_event *one, const struct service_even
            strcmp(one->from, other->from) == 0 && one->is_late == other->is_late &&
            one->is_open == other->is_open && one->may_be_refresh == other->may_be_refresh &&
            one->may_be_intended == other->may_be_intended && one->unnoticed_s == other->unnoticed_s &&
-           (one->unknown_ms > 0) == (other->unknown_ms > 0) &&
+           (one->unknown_ms > COURSE_BRIEF_MS) == (other->unknown_ms > COURSE_BRIEF_MS) &&
            llabs(one->since_ms - other->since_ms) <= TOGETHER_MS;
 }
 
@@ -133,8 +133,8 @@ struct subject_of_line {
     const char *pronoun;
     /* " on n2", or "". */
     char on[SERVICES_NAME_SIZE + 4];
-    /* The lengths of the interruptions, and the longest unknown part. */
-    int64_t shortest_ms, longest_ms, unknown_ms;
+    /* The lengths of the interruptions, the shortest part that was seen, and the longest unknown part. */
+    int64_t shortest_ms, longest_ms, seen_ms, unknown_ms;
     int64_t last_ms;
     unsigned failure_count;
 };
@@ -143,8 +143,8 @@ static void find_subject(const struct service_line *line, struct subject_of_line
 {
     struct word_list names = {0};
 
-    *subject = (struct subject_of_line){.is_plural = line->next != NULL && !line->is_series,
-                                        .shortest_ms = INT64_MAX};
+    *subject = (struct subject_of_line){
+        .is_plural = line->next != NULL && !line->is_series, .shortest_ms = INT64_MAX, .seen_ms = INT64_MAX};
     subject->pronoun = subject->is_plural ? "They" : "It";
     if (line->event.node[0] != '\0')
         SAY(subject->on, " on %s", line->event.node);
@@ -157,10 +157,29 @@ static void find_subject(const struct service_line *line, struct subject_of_line
             words_list_add(&names, words_name(line->event.service).text);
         subject->shortest_ms = MIN(subject->shortest_ms, length_ms);
         subject->longest_ms = MAX(subject->longest_ms, length_ms);
+        subject->seen_ms = MIN(subject->seen_ms, length_ms - line->event.unknown_ms);
         subject->unknown_ms = MAX(subject->unknown_ms, line->event.unknown_ms);
         subject->last_ms = line->event.time_ms;
     }
     subject->names = words_list(&names, "and");
+}
+
+/*
+ * Says how much of an interruption was seen, and how much is unknown. It does not give their sum, which a
+ * reader would take for the length of an outage.
+ */
+static void describe_unknown_part(const struct subject_of_line *subject, struct event *described)
+{
+    const char *pronoun = subject->is_plural ? "they" : "it";
+
+    if (subject->seen_ms < COURSE_BRIEF_MS)
+        SAY(described->cause, "For the preceding %s, it is unknown whether %s worked. ",
+            words_rough_duration(subject->longest_ms).text, pronoun);
+    else
+        SAY(described->cause,
+            "The interruption lasted at least %s. For another %s, it is unknown whether %s worked. ",
+            words_rough_duration(subject->seen_ms).text, words_rough_duration(subject->unknown_ms).text,
+            pronoun);
 }
 
 /* Adds the length of an interruption, and what is uncertain about it. */
@@ -169,22 +188,19 @@ static void describe_length(const struct service_event *event, const struct subj
 {
     struct duration_text shortest = words_rough_duration(subject->shortest_ms);
     struct duration_text longest = words_rough_duration(subject->longest_ms);
+    bool is_partly_unknown = subject->unknown_ms > COURSE_BRIEF_MS;
 
-    if (subject->shortest_ms < 0) /* the clock was set back */
+    /* A length is negative if the clock was set back. */
+    if (subject->shortest_ms < 0 || is_partly_unknown)
         SAY(described->text, ".");
-    else if (subject->unknown_ms > 0)
-        SAY(described->text, ", after at most %s.", longest.text);
     else if (strcmp(shortest.text, longest.text) != 0)
         SAY(described->text, ", after %s to %s.", shortest.text, longest.text);
     else
         SAY(described->text, ", after %s.", longest.text);
     if (event->from[0] != '\0' && strcmp(event->from, event->node) != 0)
         SAY(described->cause, "%s had run on %s. ", subject->pronoun, event->from);
-    if (subject->unknown_ms > 0 && subject->longest_ms - subject->unknown_ms < COURSE_BRIEF_MS)
-        SAY(described->cause, "The state was unknown, so the interruption may have been shorter. ");
-    else if (subject->unknown_ms > 0)
-        SAY(described->cause, "For %s of that time, it is unknown whether %s worked. ",
-            words_rough_duration(subject->unknown_ms).text, subject->is_plural ? "they" : "it");
+    if (is_partly_unknown)
+        describe_unknown_part(subject, described);
     if (event->unnoticed_s * INT64_C(1000) > COURSE_BRIEF_MS)
         SAY(described->cause, "Before that time, the failure may have gone unnoticed for up to %s. ",
             words_rough_duration(event->unnoticed_s * INT64_C(1000)).text);
@@ -213,6 +229,9 @@ static void describe_service(const struct service_line *line, struct event *desc
     } else if (event->kind == EVENT_SERVICE_STOPPED) {
         SAY(described->text, "%s stopped running%s.", names,
             event->may_be_intended ? ", perhaps on purpose" : "");
+    } else if (event->kind == EVENT_SERVICE_UP && event->is_late) {
+        SAY(described->text, "%s %s found running%s", names, was, subject.on);
+        describe_length(event, &subject, described);
     } else if (event->kind == EVENT_SERVICE_UP) {
         SAY(described->text, "%s %s again%s", names, subject.is_plural ? "run" : "runs", subject.on);
         describe_length(event, &subject, described);
@@ -231,7 +250,7 @@ static void describe_service(const struct service_line *line, struct event *desc
     }
     if (event->is_late && event->kind == EVENT_SERVICE_MOVED)
         SAY(described->cause, "This node did not see when, or whether there was an interruption. ");
-    else if (event->is_late)
+    else if (event->is_late && event->since_ms == 0)
         SAY(described->cause, "That may have happened earlier, while %s state was unknown. ",
             subject.is_plural ? "their" : "its");
     if (event->is_open)
