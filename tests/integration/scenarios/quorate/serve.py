@@ -479,7 +479,7 @@ def test_page_countdown__appears_when_the_last_node_loses_the_arbiter(lab):
         _check_said_once(lab, one)
         browser.value("document.querySelector('#remedy .copy').focus()")
         browser.type("\n")
-        copied = browser.value("document.querySelector('.copy.done').previousSibling.textContent")
+        copied = browser.value("getSelection().toString()")
         assert copied == "systemctl enable --now corosync-qnetd", "the copied command"
 
         one.kill()
