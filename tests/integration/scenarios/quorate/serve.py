@@ -692,7 +692,10 @@ def test_page_lists_troubled_services_first(lab, count):
         if count > 1:
             assert rows[1][:2] == [names[-1], "Running on n2"]
             assert re.fullmatch("g+b{2,3}g+u{4,6}g?", rows[1][2])
-            assert "1 interruption, about 1 hour in total, plus up to 60 seconds unnoticed" in browser.text()
+            total = (
+                "1 interruption, at least 1 hour in total, plus up to 60 seconds unnoticed; state unknown for 2 hours"
+            )
+            assert total in browser.text()
         assert "its vote lasts" not in browser.text(), "quorum does not depend on the vote"
         browser.resize(_SCREENS["desktop"])
         assert browser.value("document.querySelector('#events li').getBoundingClientRect().bottom < innerHeight")
