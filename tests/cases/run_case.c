@@ -84,8 +84,9 @@ static void run_metrics(char **words)
 static void run_json(char **words)
 {
     json_t *all = json_from(&facts, &findings);
+    json_t *wanted = words[0] != NULL ? json_object_get(all, words[0]) : all;
 
-    q_json_write(json_incref(json_object_get(all, words[0])), JSON_INDENT(2), &out);
+    q_json_write(json_incref(wanted), JSON_INDENT(2), &out);
     json_decref(all);
 }
 
