@@ -214,4 +214,5 @@ void gather_history(struct facts *facts)
     events.first_unseen = events.count;
     events.is_recorded = event_log_has_writer();
     facts->history = &events;
+    memcpy(facts->logged_wait, events.stale_wait, sizeof(facts->logged_wait));
 }

@@ -726,5 +726,6 @@ int given_read(FILE *lines)
             read_line(line);
     }
     served_assess(&facts.arbiter);
+    SET(facts.logged_wait, "%s", history.stale_wait);
     return result;
 }

@@ -116,6 +116,9 @@ static void say_where_it_listens(const struct arbiter_facts *arbiter, struct fin
  */
 static void say_start_order(struct words current, struct finding *f)
 {
+    /* A node whose device is down, or cut off from here, may still run Pacemaker. */
+    if (f->subject.cluster->state != CLUSTER_SHUT_DOWN)
+        remedy_add(f, "If any node is running, first run `quorate` there.");
     remedy_add(f, "%s had quorum last. %s", current.text, stale_order_exceptions(current).text);
     remedy_add(f, "Otherwise start %s first, and the others only once the services have fully started.",
                current.text);
@@ -262,13 +265,15 @@ static bool say_when_to_start(const struct cluster_facts *cluster, struct findin
             "Unless you use Galera or DRBD's fence handler, wait until the services have fully "
             "started on %s. Then start %s.",
             voting.text, absent.text);
+        if (f->is_planned)
+            remedy_add(f, "If you are removing %s from the cluster, start nothing.", absent.text);
+        else
+            remedy_add(f, "If %s crashed as the primary of a database, first read %s.", absent.text,
+                       words_guide(GUIDE_REPLICATED_DATA).text);
         remedy_add(
             f,
             "If the services have fully started on %s, start %s. Until then, an old copy could be promoted.",
             voting.text, absent.text);
-        if (!f->is_planned)
-            remedy_add(f, "If %s crashed as the primary of a database, first read %s.", absent.text,
-                       words_guide(GUIDE_REPLICATED_DATA).text);
         remedy_add(f, STALE_AGENTS_THAT_WAIT);
     }
     return f->short_remedy[0] != '\0';

@@ -135,7 +135,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
     switch (obstacle) {
     case OBSTACLE_NETWORK:
         SAY(f->what, "This node cannot reach its arbiter, %s.", arbiter);
-        SAY(f->short_remedy, "Check that the arbiter's host is up and connected.");
+        SAY(f->short_remedy, "Unless you are replacing it, check that its host is up and connected.");
         remedy_add(
             f, LEAVE_OLD_ARBITER_OFF
             " Otherwise make sure that the arbiter's host is up, and that no firewall drops this node's "
@@ -158,7 +158,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
                       "that host. "
                       "If it is running already, `corosync-qnetd-tool -s` there shows on which address and "
                       "port it listens: see its options -l and -p.");
-        SAY(f->short_remedy, "Check that corosync-qnetd runs on the arbiter's host.");
+        SAY(f->short_remedy, "Unless you are replacing it, check that corosync-qnetd runs on its host.");
         break;
     case OBSTACLE_NO_CERTIFICATE:
         SAY(f->what, "This node has no usable certificate, so it cannot connect to its arbiter, %s.",

@@ -406,6 +406,21 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     }
 }
 
+static void say_briefly_that_others_won(const struct facts *facts, struct finding *f)
+{
+    if (f->is_planned)
+        SAY(f->short_what, "It has not joined %s yet.", words_missing(&facts->core).text);
+    else
+        vote_describe(facts, f->short_what, sizeof(f->short_what));
+    if (vote_outvoted(facts).count > 0)
+        SAY(f->short_remedy, "Run `quorate doctor` here before you fix the network.");
+    else if (stale_may_have_promotable(facts))
+        SAY(f->short_remedy,
+            "Once the services have fully started there, fix the network between the nodes.");
+    else
+        SAY(f->short_remedy, "Fix the network between the nodes.");
+}
+
 /* Writes the short texts for notifications: why this node has no quorum, and what to do first. */
 static void say_briefly_why_no_quorum(const struct facts *facts, struct finding *f)
 {
@@ -422,16 +437,8 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         start_order_say_briefly(facts, f);
         return;
     }
-    if (f->is_planned) {
-        SAY(f->short_what, "It has not joined %s yet.", missing.text);
-        SAY(f->short_remedy, "If that takes more than a minute, fix the network between the nodes.");
-        return;
-    }
     if (!f->is_outage) {
-        vote_describe(facts, f->short_what, sizeof(f->short_what));
-        SAY(f->short_remedy, "%s",
-            vote_outvoted(facts).count > 0 ? "Run `quorate doctor` here before you fix the network."
-                                           : "Fix the network between the nodes.");
+        say_briefly_that_others_won(facts, f);
         return;
     }
     if (is_planned)
@@ -560,7 +567,8 @@ static bool arbiter_does_harm(const struct core_facts *core)
 
 void say_to_leave(const struct facts *facts, struct finding *f)
 {
-    if (arbiter_does_harm(&facts->core) && words_missing(&facts->core).count == 0)
+    if (arbiter_does_harm(&facts->core) && words_missing(&facts->core).count == 0 &&
+        !start_order_keeps_out(facts))
         remedy_add(f, "An odd number of nodes is better off without an arbiter, so run `quorate leave` on "
                       "every node. Read on only if you are about to add or remove a node.");
 }

@@ -70,15 +70,16 @@ static bool quorum_is_forced(const struct facts *facts)
     return facts_vote_is_forced(facts) || facts_count_nodes(&facts->core, facts_has_raised_votes) > 0;
 }
 
-static void say_stay_out(const char *name, struct finding *f)
+static void say_stay_out(const struct facts *facts, struct finding *f)
 {
+    const char *name = f->subject.name;
+
     remedy_add(f,
                "%s may have missed writes, so it must stay out until the services have fully started. If it "
                "joins sooner, its old copy may be promoted.",
                name);
-    remedy_add(f, STALE_AGENTS_THAT_WAIT);
-    remedy_add(f, "If the services do not start, run `crm_mon -1rf`, and read %s.",
-               words_guide(GUIDE_REPLICATED_DATA).text);
+    remedy_add(f, "%s", stale_order_exceptions(words_nodes(&facts->core, facts_is_member)).text);
+    remedy_add(f, "If the services have failed, or are stopped on purpose, `crm_mon -1rf` shows that.");
     SAY(f->short_remedy,
         "Unless you use Galera or DRBD's fence handler, keep %s out until the services have fully started.",
         name);
@@ -104,7 +105,8 @@ static void say_start_again(const struct facts *facts, struct finding *f)
     if (quorum_is_forced(facts)) {
         remedy_add(f, "Once the network to this node works, start %s.", name);
     } else {
-        SAY(f->short_remedy, "Start %s, or run `quorate silence %s` here.", name, finding_id(f).text);
+        SAY(f->short_remedy, "Unless you are removing %s, start it, or run `quorate silence %s` here.", name,
+            finding_id(f).text);
         remedy_add(f, "Unless you are removing %s from the cluster, start it.", name);
     }
     remedy_add(f, "If it stays off on purpose, run `quorate silence %s`.", finding_id(f).text);
@@ -146,7 +148,7 @@ static bool say_preconditions(const struct facts *facts, struct finding *f)
     if (fields_has_id(facts->device.cause.line, "newer", node->id))
         remedy_add(f, "Bring %s back only after you have saved its data, which may be newer.", node->name);
     else if (start_order_holds_back(facts, node))
-        say_stay_out(node->name, f);
+        say_stay_out(facts, f);
     return f->remedy.text[0] != '\0';
 }
 

@@ -131,30 +131,29 @@ bool outages_are_settled(const struct facts *facts)
 }
 
 /*
- * It is not enough that a service answers: a crashed database does so while it is being
- * recovered, and is stopped again afterwards. Other services do not count, because they may be waiting for
- * the very node that is held back. Only if no service has a promoted role, as with DRBD 9, all of them count.
+ * It is not enough that a service answers: a crashed database does so while it is being recovered, and is
+ * stopped again afterwards. A service without roles is awaited only while it is pending, because it may need
+ * the very node that is held back. But DRBD 9 promotes itself, so with it, any service may be the primary.
  */
 bool outages_have_primary(const struct facts *facts)
 {
     const struct services_report *report = &facts->services;
-    bool has_roles = false, has_running = false;
+    bool has_drbd = strcmp(report->node_storage, "DRBD") == 0, has_primary = false;
 
-    if (report->problem[0] != '\0' || report->is_outdated)
+    if (!outages_are_settled(facts))
         return false;
-    for (uint32_t i = 0; i < report->summary_count; i++)
-        has_roles |= report->summaries[i].is_promotable;
     for (uint32_t i = 0; i < report->summary_count; i++) {
         const struct service_summary *service = &report->summaries[i];
         enum service_state state = outages_state(facts, service);
+        bool may_be_primary = service->needs_promotion || has_drbd;
 
-        if (service->is_promotable != has_roles || state == SERVICE_DISABLED)
+        if (!may_be_primary || state == SERVICE_DISABLED)
             continue;
         if (state != SERVICE_RUNNING)
             return false;
-        has_running |= service->needs_promotion || !has_roles;
+        has_primary = true;
     }
-    return has_running;
+    return has_primary;
 }
 
 /* ---- findings about nodes and the cluster ---- */
@@ -256,6 +255,8 @@ static void say_how_to_make_available(const struct facts *facts, const struct se
     struct shell_word name = shell_word(node->name);
     bool is_proxmox = facts->proxmox.is_here;
 
+    if (start_order_holds_any_back(facts) && node->reason != REASON_OTHER)
+        start_order_warn_of_idle_node(facts, f);
     if (node->reason == REASON_STANDBY)
         remedy_add(f, "To end the standby, run `crm_standby -D -N %s`.", name.text);
     else if (node->reason == REASON_MAINTENANCE && is_proxmox)

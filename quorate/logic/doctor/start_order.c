@@ -16,19 +16,6 @@
 
 /* ---- who is stale ---- */
 
-/*
- * Returns the fields that name the current nodes, if any do. The way out of a wait stops the device, and the
- * node may be rebooted afterwards. So without word from the arbiter, this goes by the event log.
- */
-static const char *find_record(const struct facts *facts)
-{
-    const char *record = stale_record(facts);
-
-    if (record[0] != '\0' || facts->history == NULL || facts->core.quorate)
-        return record;
-    return facts->history->stale_wait;
-}
-
 /* Returns the node list. While corosync is stopped, only the names and IDs in it are valid. */
 static const struct core_facts *find_nodes(const struct facts *facts)
 {
@@ -38,15 +25,12 @@ static const struct core_facts *find_nodes(const struct facts *facts)
 
 static bool is_stale(const struct facts *facts)
 {
-    const char *record = find_record(facts);
-    uint32_t own_id = find_nodes(facts)->own_id;
-
-    return own_id != 0 && fields_find(record, "current") != NULL && !fields_has_id(record, "current", own_id);
+    return find_nodes(facts)->own_id != 0 && stale_is_node(facts, find_nodes(facts)->own_id);
 }
 
 static void find_current_nodes(const struct facts *facts, struct sides *sides)
 {
-    const char *record = find_record(facts), *ids = fields_find(record, "current");
+    const char *record = stale_record(facts), *ids = fields_find(record, "current");
     char absent[FIELDS_SIZE] = "", apart[FIELDS_SIZE] = "";
 
     for (uint32_t id; (id = fields_next_id(&ids)) != 0;) {
@@ -67,7 +51,7 @@ static void find_current_nodes(const struct facts *facts, struct sides *sides)
 static struct sides find_sides(const struct facts *facts)
 {
     const struct core_facts *core = find_nodes(facts);
-    const char *record = find_record(facts);
+    const char *record = stale_record(facts);
     struct sides sides = {.is_stale = is_stale(facts), .is_pair = facts_count_configured(core) <= 2};
     bool is_stopped = facts->core.state == SOURCE_ABSENT, may_run_stale[FACTS_NODES_MAX] = {false};
 
@@ -79,7 +63,8 @@ static struct sides find_sides(const struct facts *facts)
         may_run_stale[i] = (runs || is_stopped) && !fields_has_id(record, "current", node->id);
     }
     sides.stale = words_chosen(core, may_run_stale, "and");
-    if (is_stopped)
+    /* If no node is missing, the current nodes have been removed from the node list. */
+    if (is_stopped || words_missing(core).count == 0)
         sides.confirm_off = rescue_command_for(core, fields_find(record, "current"));
     else if (rescue_is_possible(facts))
         rescue_add_command(facts, sides.confirm_off.text, sizeof(sides.confirm_off.text));
@@ -97,7 +82,7 @@ bool start_order_matters(const struct facts *facts)
 {
     const struct cause *cause = &facts->device.cause;
 
-    if (facts->device.promised || fields_find(find_record(facts), "current") == NULL)
+    if (facts->device.promised || fields_find(stale_record(facts), "current") == NULL)
         return false;
     if (vote_waits_for_data(cause) || cause->rule == RULE_NO_HALF)
         return true;
@@ -114,7 +99,7 @@ bool start_order_matters(const struct facts *facts)
 bool start_order_is_unknown(const struct facts *facts)
 {
     bool nobody_is_stale =
-        stale_rule_is_in_force(facts) && fields_find(find_record(facts), "current") == NULL;
+        stale_rule_is_in_force(facts) && fields_find(stale_record(facts), "current") == NULL;
 
     return stale_may_have_promotable(facts) && words_missing(&facts->core).count > 0 && !nobody_is_stale &&
            !start_order_matters(facts) && !vote_is_elsewhere(facts);
@@ -224,14 +209,34 @@ bool start_order_keeps_out(const struct facts *facts)
  */
 static void say_order_as_condition(const char *units, struct finding *f)
 {
-    remedy_add(f, "The node that had quorum last has to start first, or an old copy may be promoted.");
+    remedy_add(f, "The nodes that had quorum last have to start first, or an old copy may be promoted. The "
+                  "status of Quorate's arbiter names them.");
     remedy_add(f, STALE_AGENTS_THAT_WAIT);
-    remedy_branch(
-        f,
-        "If the services have fully started on another node, or if this node had quorum last and no "
-        "other node is running, run `systemctl start %s` here.",
-        units);
+    remedy_branch(f,
+                  "If the services have fully started on another node, or if this node had quorum last and "
+                  "all nodes that did not are down, run `systemctl start %s` here.",
+                  units);
     remedy_branch(f, "Otherwise, or if you do not know, follow %s.", words_guide(GUIDE_REPLICATED_DATA).text);
+}
+
+/* Says when to start Pacemaker in a ring of several nodes. They all have quorum, whatever their data. */
+static void say_start_in_ring(const struct facts *facts, bool everywhere, struct finding *f)
+{
+    remedy_add(f, "If a node may have missed writes, and no node is the primary yet, follow %s.",
+               words_guide(GUIDE_REPLICATED_DATA).text);
+    remedy_add(f, "Otherwise run `systemctl start pacemaker` %s%s.", everywhere ? "on " : "here",
+               everywhere ? words_nodes(&facts->core, facts_is_member).text : "");
+}
+
+void start_order_warn_of_idle_node(const struct facts *facts, struct finding *f)
+{
+    remedy_add(
+        f,
+        "If %s was the primary while this side had no working replica, as in standby or with Pacemaker "
+        "stopped, the data here is old: first read %s.",
+        words_missing(&facts->core).count == 1 ? words_missing(&facts->core).text : "a missing node",
+        words_guide(GUIDE_REPLICATED_DATA).text);
+    remedy_branch(f, "If not:");
 }
 
 void start_order_say_start_node(const struct facts *facts, struct finding *f)
@@ -248,38 +253,43 @@ void start_order_say_start_node(const struct facts *facts, struct finding *f)
         way_out_say(facts, &sides, f);
         SAY(f->short_remedy, "%s may have newer data. Before you start anything, run `quorate doctor` here.",
             sides.current.text);
-    } else if (stale_may_have_promotable(facts)) {
+        return;
+    }
+    /* The steps for removing a node disable its units. */
+    if (facts->device_unit.known && facts->core_is_manual && !facts->device_unit.starts_at_boot)
+        remedy_add(f, "If you are removing this node from the cluster, leave it stopped. If not:");
+    if (stale_may_have_promotable(facts)) {
         say_order_as_condition(units.text, f);
         SAY(f->short_remedy,
             "Before you start it, run `quorate doctor` here, or an old copy may be promoted.");
     } else {
-        /* The steps for removing a node disable its units. */
-        if (facts->device_unit.known && facts->core_is_manual && !facts->device_unit.starts_at_boot)
-            remedy_add(f, "Unless you are removing this node from the cluster, run `systemctl start %s`.",
-                       units.text);
-        else
-            remedy_add(f, "Run `systemctl start %s`.", units.text);
+        remedy_add(f, "Run `systemctl start %s`.", units.text);
         SAY(f->short_remedy, "Run `systemctl start %s` here.", units.text);
     }
 }
 
 void start_order_say_start_manager(const struct facts *facts, bool everywhere, struct finding *f)
 {
-    /* A node that has quorum alone has the only copy that Pacemaker could promote. */
-    bool is_alone = facts->core.quorate && facts_count_nodes(&facts->core, facts_is_member) == 1;
+    struct words members = words_nodes(&facts->core, facts_is_member);
 
-    if (start_order_keeps_out(facts))
-        remedy_add(f,
-                   "Leave Pacemaker stopped for now, because %s may have newer data. `quorate` here shows "
-                   "the steps.",
-                   find_sides(facts).current.text);
-    else if (stale_may_have_promotable(facts) && !is_alone)
+    if (start_order_keeps_out(facts)) {
+        remedy_add(
+            f,
+            "Leave Pacemaker stopped for now, because %s may have newer data. `quorate` here shows the "
+            "steps.",
+            find_sides(facts).current.text);
+    } else if (stale_may_have_promotable(facts) && !facts->core.quorate) {
         say_order_as_condition("pacemaker", f);
-    else if (everywhere)
-        remedy_add(f, "Run `systemctl start pacemaker` on %s.",
-                   words_nodes(&facts->core, facts_is_member).text);
-    else
-        remedy_add(f, "Run `systemctl start pacemaker`.");
+    } else if (stale_may_have_promotable(facts) && members.count > 1) {
+        say_start_in_ring(facts, everywhere, f);
+    } else {
+        if (start_order_holds_any_back(facts))
+            start_order_warn_of_idle_node(facts, f);
+        if (everywhere)
+            remedy_add(f, "Run `systemctl start pacemaker` on %s.", members.text);
+        else
+            remedy_add(f, "Run `systemctl start pacemaker`.");
+    }
 }
 
 /* ---- a node with quorum ---- */
@@ -291,7 +301,11 @@ bool start_order_suspects(const struct facts *facts, const struct node_facts *no
         !stale_is_node(facts, node->id) &&
         (stale_rule_is_in_force(facts) || fields_find(facts->device.presence, "current") != NULL);
 
-    return stale_may_have_promotable(facts) && !is_current;
+    /* A probe that merely fails is no reason to keep a node out, unless the data is known to be replicated. */
+    bool may_promote =
+        facts->services.has_promotable || (stale_may_have_promotable(facts) && stale_rule_is_in_force(facts));
+
+    return may_promote && !is_current;
 }
 
 bool start_order_holds_back(const struct facts *facts, const struct node_facts *node)

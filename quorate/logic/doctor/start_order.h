@@ -47,4 +47,10 @@ bool start_order_holds_back(const struct facts *facts, const struct node_facts *
 /* Returns whether a missing node must stay out. */
 bool start_order_holds_any_back(const struct facts *facts);
 
+/*
+ * Adds the condition for any advice that lets Pacemaker promote on this side while a node is held back. The
+ * arbiter knows only who had quorum, and a node can have had quorum without receiving any data.
+ */
+void start_order_warn_of_idle_node(const struct facts *facts, struct finding *f);
+
 #endif

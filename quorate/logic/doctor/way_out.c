@@ -8,8 +8,13 @@
  */
 #include "quorate/logic/doctor/way_out.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "quorate/logic/words/stale.h"
 
+/* A longer list of names is not repeated in every step, so that the last steps still fit into the remedy. */
+#define NAMES_MAX 60
 #define UNITS_TO_STOP "pacemaker corosync corosync-qdevice"
 #define UNITS_TO_START "corosync corosync-qdevice pacemaker"
 
@@ -38,6 +43,12 @@ static bool is_stopped(const struct facts *facts)
 static bool may_start_at_boot(const struct facts *facts)
 {
     return !facts->device_unit.known || !facts->core_is_manual || facts->device_unit.starts_at_boot;
+}
+
+static void say_enable_again(const struct sides *sides, struct finding *f)
+{
+    remedy_step(f, "%s, enable the units that were enabled before. For all three, run `systemctl enable %s`.",
+                on_stale_nodes(sides).text, UNITS_TO_STOP);
 }
 
 /* ---- the current nodes are dead ---- */
@@ -76,7 +87,9 @@ static void say_if_found_dead(const struct facts *facts, const struct sides *sid
                 sides->is_pair ? "it is" : "every node in the command of step 3 is");
     remedy_step(f, "%s, run `systemctl start corosync corosync-qdevice`.", where.text);
     remedy_step(f, "Here, run `%s`.", sides->confirm_off.text);
-    remedy_step(f, "%s, run `systemctl start pacemaker`.", where.text);
+    remedy_step(f, "Once this node has quorum, run `systemctl start pacemaker` %s.",
+                is_only_here(sides) ? "here" : "on the nodes of step 2");
+    say_enable_again(sides, f);
 }
 
 /* ---- the current nodes start first ---- */
@@ -108,8 +121,9 @@ static void say_how_to_start_current(const struct sides *sides, struct finding *
     if (sides->apart.count > 0)
         remedy_step(f, "Fix the network to %s.", sides->apart.text);
     remedy_step(f,
-                "On %s, wait until `quorate` says that the services have fully started. If they do not, "
-                "repair what `crm_mon -1rf` shows there.",
+                "On %s, wait until the services have fully started, as `quorate` there will tell you. If "
+                "they do not, "
+                "repair what `crm_mon -1rf` shows.",
                 sides->current.text);
 }
 
@@ -122,8 +136,7 @@ static void say_how_to_rejoin(const struct sides *sides, struct finding *f)
                 "the old copy.",
                 is_only_here(sides) ? "this node" : "a stale node", sides->current.text);
     remedy_step(f, "%s, run `systemctl start " UNITS_TO_START "`.", where.text);
-    remedy_step(f, "%s, enable the units that were enabled before. For all three, run `systemctl enable %s`.",
-                where.text, UNITS_TO_STOP);
+    say_enable_again(sides, f);
 }
 
 /* Begins the list. A condition such as "before you switch n2 on" must be read before any step. */
@@ -141,10 +154,26 @@ static void say_otherwise(const struct facts *facts, const struct sides *sides, 
                       sides->absent.text, stale);
 }
 
-void way_out_say(const struct facts *facts, const struct sides *sides, struct finding *f)
+/* Replaces a long list of names with a label, after saying once what that label stands for. */
+static void abbreviate(struct words *names, const char *label, struct finding *f)
 {
+    if (names->count < 2 || strlen(names->text) <= NAMES_MAX)
+        return;
+    remedy_add(f, "Below, %s are %s.", label, names->text);
+    snprintf(names->text, sizeof(names->text), "%s", label);
+}
+
+void way_out_say(const struct facts *facts, const struct sides *named, struct finding *f)
+{
+    struct sides brief = *named;
+    const struct sides *sides = &brief;
     bool can_give_up = sides->confirm_off.text[0] != '\0' && sides->is_stale && !sides->has_current_member;
 
+    abbreviate(&brief.current, "the current nodes", f);
+    if (brief.absent.count == brief.current.count)
+        brief.absent = brief.current;
+    abbreviate(&brief.absent, "the absent nodes", f);
+    abbreviate(&brief.stale, "the stale nodes", f);
     if (can_give_up && can_confirm_now(facts))
         say_if_known_dead(facts, sides, f);
     remedy_branch(f, "%s", stale_order_exceptions(sides->current).text);

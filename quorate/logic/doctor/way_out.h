@@ -20,7 +20,7 @@ struct sides {
     bool is_pair;
 };
 
-/* Adds the choice and the steps that remain to the remedy. `sides->stale` must not be empty. */
-void way_out_say(const struct facts *facts, const struct sides *sides, struct finding *f);
+/* Adds the choice and the steps that remain to the remedy. `named->stale` must not be empty. */
+void way_out_say(const struct facts *facts, const struct sides *named, struct finding *f);
 
 #endif

@@ -531,6 +531,8 @@ struct facts {
     bool is_thorough; /* the facts are gathered for `quorate doctor` */
     bool files_timed_out;
     const struct history *history; /* NULL if unknown */
+    /* A copy of history->stale_wait, for the sentences of which the history itself is made. */
+    char logged_wait[FIELDS_SIZE];
     /* The events from the local arbiter's decision log. It is NULL except in `quorate serve`. */
     const struct history *arbiter_history;
     /* This is NULL unless the command shows the services' history. */

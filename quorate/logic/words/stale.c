@@ -23,17 +23,23 @@ bool stale_rule_is_in_force(const struct facts *facts)
     return fields_is(facts->device.presence, "stale_node", "wait");
 }
 
+/*
+ * The way out of a wait stops the device, and the node may be rebooted afterwards. So without word from the
+ * arbiter, this goes by the event log.
+ */
 const char *stale_record(const struct facts *facts)
 {
     const struct device_facts *device = &facts->device;
 
-    return fields_find(device->cause.line, "current") != NULL ? device->cause.line : device->presence;
+    if (fields_find(device->cause.line, "current") != NULL)
+        return device->cause.line;
+    return device->presence[0] != '\0' || facts->core.quorate ? device->presence : facts->logged_wait;
 }
 
 bool stale_is_node(const struct facts *facts, uint32_t id)
 {
-    return fields_find(facts->device.presence, "current") != NULL &&
-           !fields_has_id(facts->device.presence, "current", id);
+    return fields_find(stale_record(facts), "current") != NULL &&
+           !fields_has_id(stale_record(facts), "current", id);
 }
 
 bool stale_may_have_promotable(const struct facts *facts)
@@ -145,9 +151,8 @@ struct words stale_order_exceptions(struct words current)
  */
 void stale_add_loss(const struct facts *facts, char *text, size_t size)
 {
-    const struct device_facts *device = &facts->device;
-    struct words current = words_field(&facts->core, device->presence, "current");
-    uint32_t since_s = fields_number(device->presence, "since");
+    struct words current = words_field(&facts->core, stale_record(facts), "current");
+    uint32_t since_s = fields_number(stale_record(facts), "since");
     char loss[FACTS_WHY_SIZE] = "";
 
     if (stale_is_node(facts, facts->core.own_id)) {

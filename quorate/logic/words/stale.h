@@ -15,10 +15,10 @@ bool stale_rule_is_wanted(const struct facts *facts);
 /* Returns whether the arbiter has told the local device that `stale_node: wait` is in force. */
 bool stale_rule_is_in_force(const struct facts *facts);
 
-/* Returns the line of fields in which the arbiter has named the current nodes, if it has. */
+/* Returns the line of fields in which the arbiter has named the current nodes, now or before it was lost. */
 const char *stale_record(const struct facts *facts);
 
-/* Returns whether the arbiter has told the local device that this node is stale. */
+/* Returns whether a node is stale by that record. */
 bool stale_is_node(const struct facts *facts, uint32_t id);
 
 /* Returns whether Pacemaker has a promotable resource, or does not answer and so may have one. */

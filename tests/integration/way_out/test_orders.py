@@ -40,7 +40,7 @@ def test_no_host_starts_a_node_that_has_to_stay_out():
     ],
 )
 def test_reader_understands_the_orders_that_the_product_gives(beginning):
-    files = ("arbiter.cases", "host.cases", "no_quorum.cases", "nodes.cases", "stale.cases")
+    files = ("arbiter.cases", "evidence.cases", "host.cases", "no_quorum.cases", "nodes.cases", "stale.cases")
     sentences = [order.sentence for file in files for _, found in _orders(file) for order in found]
     assert any(sentence.startswith(beginning) for sentence in sentences)
 
