@@ -94,6 +94,15 @@ enum q_err revocations_add(struct revocations *revocations, const struct revocat
     return Q_OK;
 }
 
+enum q_err revocations_merge(struct revocations *revocations, const struct revocations *more)
+{
+    enum q_err err = Q_OK;
+
+    for (size_t i = 0; i < more->count && err == Q_OK; i++)
+        err = revocations_add(revocations, &more->items[i]);
+    return err;
+}
+
 /* ---- text ---------------------------------------------------------------------------------------------- */
 
 static size_t write_line(const struct revocation *one, char line[LINE_SIZE])

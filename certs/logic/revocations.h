@@ -51,6 +51,9 @@ bool revocations_include(const struct revocations *revocations, const struct rev
  */
 enum q_err revocations_add(struct revocations *revocations, const struct revocation *revocation);
 
+/* Adds each entry of `more` with revocations_add(), and stops at the first failure. */
+enum q_err revocations_merge(struct revocations *revocations, const struct revocations *more);
+
 /* The attributes of a certificate, or of an invitation code, that revocations are matched against. */
 struct revocation_subject {
     const char *cluster;

@@ -35,6 +35,9 @@ struct restore {
     struct backup wanted, present;
     /* The present state was read completely. This is false if the arbiter's files are missing or damaged. */
     bool is_present_whole;
+    /* This host's revocations. After the check, only those remain that the restore keeps. */
+    struct revocations revoked;
+    bool has_unread_revocations;
     /* The path of the backup that was taken of the present state, or NULL. */
     const char *saved;
     bool has_unit, was_active, has_stopped, has_started;
@@ -116,6 +119,7 @@ static enum q_err check_host(struct restore *restore, struct q_failure *why)
     if (err != Q_OK)
         return err;
     restore->is_present_whole = backup_take(&restore->present, NULL) == Q_OK;
+    restore->has_unread_revocations = !swap_read_revocations(restore->present.form, &restore->revoked);
     restore->has_unit = is_system && unit_exists(UNIT);
     restore->was_active = restore->has_unit && unit_is_active(UNIT);
     err = backup_check_options(&restore->present, why);
@@ -139,7 +143,8 @@ static enum q_err show_plan(const struct restore *restore, bool *is_risky, struc
                                 .ca = compare_cas(restore),
                                 .has_newer_records = has_other_files(present, wanted),
                                 .has_expired = has_expired(wanted),
-                                .revoked_now = &present->revoked,
+                                .has_unread_revocations = restore->has_unread_revocations,
+                                .revoked_now = &restore->revoked,
                                 .revoked_then = &wanted->revoked,
                                 .options_now = present->options,
                                 .options_then = wanted->options};
@@ -162,6 +167,13 @@ static enum q_err show_plan(const struct restore *restore, bool *is_risky, struc
     return Q_OK;
 }
 
+static enum q_err keep_revocations(struct restore *restore, struct q_failure *why)
+{
+    if (!restore_keeps_revocations(compare_cas(restore)))
+        revocations_fini(&restore->revoked);
+    return backup_add_revocations(&restore->wanted, &restore->revoked, why);
+}
+
 static enum q_err check(struct restore *restore, const char *file, bool *is_risky, struct q_failure *why)
 {
     struct q_failure reason;
@@ -173,6 +185,8 @@ static enum q_err check(struct restore *restore, const char *file, bool *is_risk
         err = check_host(restore, &reason);
     if (err == Q_OK)
         err = show_plan(restore, is_risky, &reason);
+    if (err == Q_OK)
+        err = keep_revocations(restore, &reason);
     return err == Q_OK ? Q_OK : q_fail(why, err, "%s Nothing was changed.", reason.text);
 }
 
@@ -198,6 +212,7 @@ static enum q_err stage(struct restore *restore, struct q_failure *why)
     char date[24];
 
     swap->backup = &restore->wanted;
+    swap->kept = &restore->revoked;
     swap->form = choose_form(restore);
     swap->has_options = strcmp(restore->present.options, restore->wanted.options) != 0;
     strftime(date, sizeof(date), "%Y%m%d-%H%M%S", gmtime(&(time_t){now_ms / 1000}));
@@ -351,5 +366,6 @@ enum q_err run_restore(struct call *call, struct q_failure *why)
     }
     backup_fini(&restore.wanted);
     backup_fini(&restore.present);
+    revocations_fini(&restore.revoked);
     return err;
 }

@@ -159,20 +159,28 @@ static json_t *parse(const struct q_buf *text)
     return json_loadb((const char *)q_buf_bytes(text), text->size, 0, NULL);
 }
 
+/* Sets a member of backup_files(). Returns false if the name is not UTF-8, or without memory. */
+static bool encode_file(json_t *files, const char *name, const struct q_buf *bytes)
+{
+    size_t size = 2 * bytes->size + 2;
+    char *text = calloc(size, 1);
+    bool is_done = text != NULL && !bytes->failed &&
+                   OPENSSL_buf2hexstr_ex(text, size, NULL, q_buf_bytes(bytes), bytes->size, '\0') == 1 &&
+                   json_object_set_new(files, name, json_string(text)) == 0;
+
+    free(text);
+    return is_done;
+}
+
 static enum q_err add_file(const struct certs_directory *directory, const char *name, void *files,
                            struct q_failure *why)
 {
     struct q_buf bytes = {0};
     enum q_err err = certs_directory_read(directory, name, &bytes, why);
-    size_t size = 2 * bytes.size + 2;
-    char *text = calloc(size, 1);
 
-    if (err == Q_OK && (text == NULL ||
-                        OPENSSL_buf2hexstr_ex(text, size, NULL, q_buf_bytes(&bytes), bytes.size, '\0') != 1 ||
-                        json_object_set_new(files, name, json_string(text)) != 0))
+    if (err == Q_OK && !encode_file(files, name, &bytes))
         err =
             q_fail(why, Q_ERR_INVALID, "Cannot encode %s/%s. Its name must be UTF-8.", directory->path, name);
-    free(text);
     q_buf_fini(&bytes);
     return err == Q_ERR_NOT_FOUND ? Q_OK : err; /* a running arbiter may forget a cluster at any time */
 }
@@ -280,6 +288,25 @@ enum q_err backup_take(struct backup *backup, struct q_failure *why)
         err = decode_keys(backup, why);
     }
     certs_buf_clean(&keys);
+    return err;
+}
+
+enum q_err backup_add_revocations(struct backup *backup, const struct revocations *more,
+                                  struct q_failure *why)
+{
+    enum q_err err = revocations_merge(&backup->revoked, more);
+    struct q_buf text = {0};
+
+    if (more->count == 0)
+        return Q_OK;
+    revocations_encode(&backup->revoked, &text);
+    if (err == Q_ERR_LIMIT || text.size > CERTS_FILE_SIZE_MAX)
+        err = q_fail(why, Q_ERR_LIMIT,
+                     "This host and the backup together have too many revocations. If a cluster no longer "
+                     "exists, revoke the whole cluster: that replaces the entries for its nodes.");
+    else if (err != Q_OK || !encode_file(backup_files(backup, AREA_PEM), CERTS_REVOKED, &text))
+        err = certs_fail_memory(why);
+    q_buf_fini(&text);
     return err;
 }
 

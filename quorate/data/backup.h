@@ -8,9 +8,9 @@
  *      "files": {"SECTION": {"NAME": "HEXADECIMAL BYTES", ...}, ...},      (see areas.h)
  *      "keys": {"trusted": "the CAs", "ca_key": "may be empty", "server": "certificates and key"}}
  *
- * A backup has no record of grants or agreements, and a restore deletes those on the host. An old record
- * could hide a lease that was granted later, and an empty one would claim that no node holds the vote.
- * Without any record, the arbiter waits for every lease that may exist.
+ * A backup has no record of grants or agreements, because an old record could hide a lease that was granted
+ * later. A restore leaves the host's own agreements in place, since they say which nodes are stale. To the
+ * arbiter it is then a reboot, and an outdated agreement shows in its ID (qnetd/logic/rules/agreement.c).
  */
 #ifndef QUORATE_QUORATE_DATA_BACKUP_H
 #define QUORATE_QUORATE_DATA_BACKUP_H
@@ -54,6 +54,10 @@ json_t *backup_files(const struct backup *backup, enum area_id id);
 
 /* Appends the bytes of one member of backup_files(). Returns false if it is damaged, or without memory. */
 bool backup_decode_file(const json_t *file, struct q_buf *bytes);
+
+/* Adds entries to the backup's list of revocations. Fails if the list gets too long, or without memory. */
+enum q_err backup_add_revocations(struct backup *backup, const struct revocations *more,
+                                  struct q_failure *why);
 
 /*
  * Fails with Q_ERR_INVALID if the arbiter's options set custom paths, which backup and restore do not cover.

@@ -13,6 +13,8 @@
 
 #include "certs/enrol/invitations.h"
 #include "certs/store/form.h"
+#include "certs/store/revoked.h"
+#include "common/base/array.h"
 #include "common/control/json.h"
 #include "common/os/file.h"
 #include "common/os/kept_text.h"
@@ -20,6 +22,7 @@
 #include "quorate/data/data.h"
 
 #define STAGE ".quorate-restore"
+#define KEPT_REVOCATIONS "revoked" STAGE /* see swap.h */
 #define ANY_FILE "!(.|..)"
 #define PUBLIC_DIRECTORY 0755
 
@@ -51,6 +54,51 @@ static bool gets_files(const struct swap *swap, enum area_id id)
 bool swap_was_interrupted(void)
 {
     return access(stage_of(AREA_PEM), F_OK) == 0 || access(stage_of(AREA_NSS), F_OK) == 0;
+}
+
+/* ---- the host's revocations ---- */
+
+static bool has_store(void)
+{
+    struct certs_place place;
+
+    certs_place_choose(false, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &place);
+    return certs_place_exists(&place);
+}
+
+/* Returns whether an earlier swap was killed between removing the old store and completing the new one. */
+static bool has_kept_revocations(void)
+{
+    return !has_store() && access(join(area_get(AREA_DURABLE)->path, KEPT_REVOCATIONS), F_OK) == 0;
+}
+
+static enum q_err add_revocations(const struct certs_directory *directory, const char *name, void *list,
+                                  struct q_failure *why)
+{
+    struct revocations more;
+    enum q_err err = revoked_read_file(directory, name, &more, why);
+
+    if (err == Q_OK)
+        err = revocations_merge(list, &more);
+    revocations_fini(&more);
+    return err;
+}
+
+bool swap_read_revocations(enum certs_form form, struct revocations *list)
+{
+    static const enum area_id stores[] = {AREA_NSS, AREA_PEM};
+    bool is_complete = true;
+
+    if (has_kept_revocations())
+        return area_visit(area_get(AREA_DURABLE)->path, KEPT_REVOCATIONS, add_revocations, list, NULL) ==
+               Q_OK;
+    /* If both stores are unusable, either may be the one that the arbiter has used. */
+    for (size_t i = 0; i < ARRAY_COUNT(stores); i++) {
+        if (stores[i] == area_of_store(form) || !has_store())
+            is_complete &=
+                area_visit(area_get(stores[i])->path, CERTS_REVOKED, add_revocations, list, NULL) == Q_OK;
+    }
+    return is_complete;
 }
 
 /* ---- system calls that do not follow a planted symbolic link; a failure sets errno ---- */
@@ -255,8 +303,8 @@ static enum q_err delete_stages(struct q_failure *why)
 }
 
 /*
- * Deletes the records of grants. The marker file is deleted first, because it claims that the records are
- * complete (state_dir.h).
+ * Deletes the records of ordinary grants, as a reboot would. The marker file is deleted first, because it
+ * claims that the records are complete (state_dir.h). The agreements stay (backup.h).
  */
 static enum q_err delete_grants(struct q_failure *why)
 {
@@ -265,8 +313,6 @@ static enum q_err delete_grants(struct q_failure *why)
 
     if (err == Q_OK)
         err = area_visit(state, "cluster-*.grants", delete_file, NULL, why);
-    if (err == Q_OK)
-        err = area_visit(area_get(AREA_DURABLE)->path, "agreement-*.grants", delete_file, NULL, why);
     return err;
 }
 
@@ -311,6 +357,21 @@ static enum q_err stage_area(struct swap *swap, enum area_id id, struct q_failur
             err = stage_file(id, name, q_buf_bytes(&bytes), bytes.size, why);
         q_buf_fini(&bytes);
     }
+    return err;
+}
+
+static enum q_err stage_kept_revocations(const struct swap *swap, struct q_failure *why)
+{
+    struct q_buf text = {0};
+    enum q_err err;
+
+    /* Leave the file of an interrupted swap in place, because undoing this swap must not remove it. */
+    if (has_kept_revocations())
+        return Q_OK;
+    revocations_encode(swap->kept, &text);
+    err = text.failed ? certs_fail_memory(why)
+                      : stage_file(AREA_DURABLE, KEPT_REVOCATIONS, q_buf_bytes(&text), text.size, why);
+    q_buf_fini(&text);
     return err;
 }
 
@@ -361,6 +422,8 @@ enum q_err swap_stage(struct swap *swap, struct q_failure *why)
             err = make_directory(swap, join(area_get(id)->path, swap->old_name), 0700, why);
     }
     if (err == Q_OK)
+        err = stage_kept_revocations(swap, why);
+    if (err == Q_OK)
         err = child_call(stage_keys, swap, &nothing, why);
     q_buf_fini(&nothing);
     return err;
@@ -400,10 +463,27 @@ static enum q_err disable_stores(struct swap *swap, struct q_failure *why)
     return err == Q_OK ? data_check_stopped(why) : err;
 }
 
+/* Completes the new store. The kept revocations then go back into the stage, and are deleted with it. */
+static enum q_err enable_store(struct swap *swap, struct q_failure *why)
+{
+    enum q_err err = move_in(swap, area_of_store(swap->form), "@(" CERTS_PEM_CA "|cert9.db)", why);
+
+    if (err == Q_OK)
+        err = barrier(swap, why);
+    if (err == Q_OK)
+        err = area_visit(area_get(AREA_DURABLE)->path, KEPT_REVOCATIONS, move_file,
+                         &(struct move){swap, stage_of(AREA_DURABLE)}, why);
+    return err;
+}
+
 enum q_err swap_commit(struct swap *swap, struct q_failure *why)
 {
-    enum q_err err = disable_stores(swap, why);
+    enum q_err err = move_in(swap, AREA_DURABLE, KEPT_REVOCATIONS, why);
 
+    if (err == Q_OK)
+        err = barrier(swap, why);
+    if (err == Q_OK)
+        err = disable_stores(swap, why);
     for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
         if (id == AREA_OPTIONS && !swap->has_options)
             continue;
@@ -415,9 +495,7 @@ enum q_err swap_commit(struct swap *swap, struct q_failure *why)
         err = delete_grants(why);
     if (err == Q_OK)
         err = barrier(swap, why);
-    if (err == Q_OK)
-        err = move_in(swap, area_of_store(swap->form), "@(" CERTS_PEM_CA "|cert9.db)", why);
-    return err == Q_OK ? sync_areas(why) : err;
+    return err == Q_OK ? enable_store(swap, why) : err;
 }
 
 /* ---- undo and finish ---- */

@@ -11,6 +11,10 @@
  * killed, the arbiter finds all of the old state, or all of the new state, or does not start until the
  * restore is repeated.
  *
+ * The repeated restore has to keep the same revocations as the first one. But while no store exists, the old
+ * list may have been moved away, and nothing shows whether it belongs to the backup's CA. So for just that
+ * time, the revocations to keep have a file of their own in the durable directory.
+ *
  * Root works here in directories that the arbiter's user owns, and that user may put a link in the place of
  * any name at any time. So each change is made relative to a descriptor from certs_directory_reach().
  */
@@ -21,9 +25,11 @@
 
 struct swap_step;
 
-/* The caller sets the first four fields, and zeroes the rest. */
+/* The caller sets the first five fields, and zeroes the rest. */
 struct swap {
     const struct backup *backup;
+    /* The host's revocations that the caller has added to the backup. */
+    const struct revocations *kept;
     enum certs_form form; /* whether the new store is NSS or PEM */
     bool has_options;     /* the options file is replaced too */
     /* The name of the subdirectories that receive the old files. It must not be in use yet. */
@@ -36,11 +42,17 @@ struct swap {
 /* Returns whether an earlier swap was neither finished nor undone. */
 bool swap_was_interrupted(void);
 
+/*
+ * Adds this host's revocations to `list`, even if its store is damaged or a swap was interrupted. `form` is
+ * that of the store in use. Returns false if a list cannot be read.
+ */
+bool swap_read_revocations(enum certs_form form, struct revocations *list);
+
 /* Writes the new files beside the old ones. That does not disturb a running arbiter. */
 enum q_err swap_stage(struct swap *swap, struct q_failure *why);
 
 /*
- * Puts the new files in place, and irreversibly deletes the records of grants. Fails with Q_ERR_BUSY if an
+ * Puts the new files in place, and irreversibly deletes the records of ordinary grants. Fails with Q_ERR_BUSY if an
  * arbiter is running.
  */
 enum q_err swap_commit(struct swap *swap, struct q_failure *why);

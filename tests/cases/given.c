@@ -155,7 +155,8 @@ static const struct field fields[] = {
     FACT(examination.boot.found[BOOT_DIRECTORY][1].subject),
     FACT(examination.boot.found[BOOT_DIRECTORY][1].evidence),
 
-    RESTORE(ca), RESTORE(has_newer_records), RESTORE(has_expired), RESTORE(has_data_dir), RESTORE(has_unit),
+    RESTORE(ca), RESTORE(has_unread_revocations),
+    RESTORE(has_newer_records), RESTORE(has_expired), RESTORE(has_data_dir), RESTORE(has_unit),
     FIELD("restore.options_now", options_now), FIELD("restore.options_then", options_then),
     FIELD("history.is_recorded", history.is_recorded),
 };

@@ -5,6 +5,7 @@ strace kills the commands at their system calls, or makes the calls fail, as in 
 """
 
 import collections
+import itertools
 import json
 import os
 import pathlib
@@ -92,6 +93,10 @@ class Layout:
         invitations = self.durable / "invitations"
         (invitations / f"{cluster.encode().hex():0<32}.cluster").write_text(cluster + "\n")
         return self
+
+    def revoked(self):
+        """The clusters on the list of the store in use."""
+        return sorted(re.findall(r"/(.*)", bytes.fromhex(self.contents()["files"]["store"]["revoked"]).decode()))
 
     def listed(self):
         return re.sub(r"\d+ days left", "", self.certutil("--list"))
@@ -282,6 +287,60 @@ def test_damaged_arbiter_has_no_backup_but_can_be_restored(name, damage):
     assert remains <= {entry[-1] for entry in tree().values()}, "what could not be saved is kept"
 
 
+def revoked_after_the_backup(name):
+    """Leaves a backup that has revoked alpha, and a host that has also revoked beta, and has an agreement."""
+    layout = Layout(name).install().use("alpha")
+    layout.quorate("backup", BACKUP)
+    plant(layout.use("beta").durable / "agreement-gamma.grants")
+    return layout
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("name", ["nss", "owned", "pem", "data"])
+@sandboxed
+def test_restore_keeps_revocations_and_agreements(name):
+    """The entries keep their times, so a certificate that was issued after a revocation stays valid."""
+    layout = revoked_after_the_backup(name)
+    revoked = (layout.store / "revoked").read_text()
+    assert "stay in force" in layout.restore("--replace", "--yes")
+    assert (layout.store / "revoked").read_text() == revoked
+    assert (layout.durable / "agreement-gamma.grants").read_text() == "not ours"
+    assert not [path for path in tree() if "quorate-restore" in path.name], "temporary files"
+
+
+@pytest.mark.parametrize(
+    "name, change, revoked",
+    [
+        ("nss", "rm cert9.db", ["alpha", "beta"]),
+        ("nss", "rm cert9.db; mkdir ../pem", ["alpha", "beta"]),
+        ("nss", "mkdir issued/1.crt", ["alpha", "beta"]),
+        ("nss", "sed -i /alpha/d revoked", ["alpha", "beta"]),
+        ("nss", "mkdir ../pem; sed s/beta/unused/ revoked >../pem/revoked", ["alpha", "beta"]),
+        ("data", "rm ca.pem server.pem", ["alpha", "beta"]),
+        ("data", f"QUORATE_DATA={DATA} {BIN}/corosync-qnetd-certutil --roll-over begin", ["alpha", "beta"]),
+        ("data", "rm revoked", ["alpha"]),
+        ("data", "echo x >revoked", ["alpha"]),
+        ("data", "chmod 0 revoked", ["alpha"]),
+    ],
+)
+@sandboxed
+def test_restore_keeps_every_revocation_that_it_can_read(name, change, revoked):
+    layout = revoked_after_the_backup(name)
+    run("sh", "-ec", change, cwd=layout.store)
+    layout.restore("--replace", "--force")
+    assert layout.revoked() == revoked
+
+
+@sandboxed
+def test_restore_that_is_undone_keeps_revocations_and_agreements():
+    OPTIONS.write_text('COROSYNC_QNETD_OPTIONS="--no-such-option"\n')
+    layout = revoked_after_the_backup("nss")
+    add_unit()
+    before = tree()
+    assert "previous state is back" in layout.restore("--replace", "--yes", status=3)
+    assert tree() == before
+
+
 @sandboxed
 def test_damaged_backup_is_refused():
     lost_arbiter()
@@ -317,7 +376,7 @@ def test_backup_that_another_program_has_saved_is_restored_or_explained():
     assert layout.contents() == contents
 
 
-@pytest.mark.parametrize("warning", ["revocation of cluster beta", "another CA", "rollover", "expired", "etcd"])
+@pytest.mark.parametrize("warning", ["another CA", "rollover", "expired", "etcd"])
 @sandboxed
 def test_risky_restore_needs_force_and_can_be_undone(warning):
     """The restore can then be taken back."""
@@ -333,8 +392,6 @@ def test_risky_restore_needs_force_and_can_be_undone(warning):
         layout.certutil("--roll-over", "begin")
     elif warning == "etcd":
         OPTIONS.write_text("COROSYNC_QNETD_OPTIONS='-S etcd=http://10.0.0.1:2379'\n")
-    elif warning != "expired":
-        layout.use("beta")
     before, contents = tree(), layout.contents()
     assert re.search(f"Warning: .*{warning}.*--force", layout.restore("--replace", "--yes", status=3))
     assert warning in layout.restore("--replace", "--dry-run")
@@ -408,8 +465,7 @@ def test_interrupted_restore_leaves_a_recoverable_state(name, fault, everything)
         places = (layout.certificates, layout.store, layout.store / "issued", layout.durable, layout.durable / "sub")
         plant(agreement, *(place / "foreign" for place in (*places, OPTIONS.parent)))
     old, before = layout.contents(), tree()
-    before.pop(agreement, None)
-    foreign = {path: entry for path, entry in before.items() if path.name == "foreign"}
+    untouched = {path: entry for path, entry in before.items() if path.name == "foreign" or path == agreement}
     run("tar", "-cPf", "before.tar", *ROOTS)
     wrappers = injections(lambda wrapper: layout.restore(*words, wrapper=wrapper), FAULTS[fault], everything)
     access = {path: entry[:3] for path, entry in tree().items() if "before-restore" not in str(path)}
@@ -426,10 +482,37 @@ def test_interrupted_restore_leaves_a_recoverable_state(name, fault, everything)
             layout.restore(*words)
             assert layout.contents() == new, point
         after = tree()
-        assert foreign.items() <= after.items() and agreement not in after, point
+        assert untouched.items() <= after.items(), point
         assert access == {path: after[path][:3] for path in access}, point
     print(dict(outcomes))
     assert outcomes["old"] > 0
+
+
+@needs_strace
+@pytest.mark.parametrize("name", ["nss", "data"])
+@sandboxed
+def test_restore_that_is_interrupted_again_and_again_keeps_revocations(name):
+    """It is killed at each rename. The second run fails and is undone, the third is killed, and the fourth ends."""
+    layout = revoked_after_the_backup(name)
+    run("tar", "-cPf", "before.tar", *ROOTS)
+
+    def restore_with(fault, number):
+        calls = "?renameat,?renameat2"
+        wrapper = ["strace", "-qq", "-o", "/dev/null", "-e", f"inject={calls}:{FAULTS[fault] % number}"]
+        return layout.restore("--replace", "--force", status=None, wrapper=wrapper)
+
+    without_list = 0
+    for number in itertools.count(1):
+        if restore_with("kill", number) == 0:
+            break
+        without_list += not (layout.store / "revoked").exists()
+        restore_with("error", number)
+        restore_with("kill", number)
+        layout.restore("--replace", "--force")
+        assert layout.revoked() == ["alpha", "beta"], number
+        wipe()
+        run("tar", "-xpPf", "before.tar")
+    assert without_list > 0
 
 
 @needs_strace

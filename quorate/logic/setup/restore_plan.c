@@ -22,6 +22,36 @@ __attribute__((format(printf, 3, 4))) static void say(struct q_buf *out, const c
     words_wrap(out, label, text);
 }
 
+bool restore_keeps_revocations(enum restore_ca ca)
+{
+    return ca != RESTORE_CA_OTHER;
+}
+
+static bool has_newer_revocation(const struct restore_plan *plan)
+{
+    for (size_t i = 0; i < plan->revoked_now->count; i++) {
+        if (!revocations_include(plan->revoked_then, &plan->revoked_now->items[i]))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * A damaged list is no warning, because the arbiter refuses all certificates until a restore replaces it. Nor
+ * may the note advise to repeat every revocation: that would also revoke a replaced node's successor.
+ */
+static void put_revocations(const struct restore_plan *plan, struct q_buf *out)
+{
+    if (plan->has_unread_revocations)
+        say(out, "",
+            "This host's list of revocations cannot be read, so a node that was revoked after the backup can "
+            "connect again.");
+    else if (has_newer_revocation(plan))
+        say(out, "",
+            "Revocations that are newer than the backup stay in force. If a node was revoked by mistake, "
+            "invite it again.");
+}
+
 static void put_notes(const struct restore_plan *plan, struct q_buf *out)
 {
     if (plan->has_data_dir && plan->options_then[0] != '\0')
@@ -36,6 +66,8 @@ static void put_notes(const struct restore_plan *plan, struct q_buf *out)
         say(out, "",
             "Certificates that are newer than the backup stay valid, but will not be listed. Newer "
             "codes will not work.");
+    if (restore_keeps_revocations(plan->ca))
+        put_revocations(plan, out);
     if (plan->has_unit)
         say(out, "", "corosync-qnetd will be %s, and will start at boot.",
             plan->arbiter->state == SOURCE_ABSENT ? "started" : "restarted");
@@ -70,18 +102,6 @@ static void warn_of_cluster(const struct restore_plan *plan, const struct cluste
         state);
 }
 
-static void warn_of_revocations(const struct restore_plan *plan, struct q_buf *out)
-{
-    for (size_t i = 0; i < plan->revoked_now->count; i++) {
-        const struct revocation *one = &plan->revoked_now->items[i];
-
-        if (revocations_include(plan->revoked_then, one))
-            continue;
-        say(out, WARNING, "The revocation of %s%scluster %s is not in the backup. Repeat it afterwards.",
-            one->node, one->node[0] != '\0' ? " in " : "", one->cluster);
-    }
-}
-
 static bool leaves_group(const struct restore_plan *plan)
 {
     if (strstr(plan->options_then, "etcd=") != NULL)
@@ -105,8 +125,6 @@ bool restore_plan_put(const struct restore_plan *plan, struct q_buf *out)
         say(out, WARNING, "The running arbiter does not say which clusters depend on its vote.");
     for (uint32_t i = 0; i < plan->arbiter->cluster_count; i++)
         warn_of_cluster(plan, &plan->arbiter->clusters[i], out);
-    if (plan->ca != RESTORE_CA_OTHER)
-        warn_of_revocations(plan, out);
     if (plan->has_expired)
         say(out, WARNING,
             "The backup's certificate or CA has expired, so nodes will refuse the arbiter. Check the "

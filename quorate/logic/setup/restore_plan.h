@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Says what follows from restoring a backup, before the administrator confirms it. Whatever could cut off a
- * node, cost it quorum, or let a revoked node back in is a warning. Pure; the plan borrows all its pointers.
+ * node or cost it quorum is a warning. Pure; the plan borrows all its pointers.
  */
 #ifndef QUORATE_QUORATE_RESTORE_PLAN_H
 #define QUORATE_QUORATE_RESTORE_PLAN_H
@@ -26,9 +26,16 @@ struct restore_plan {
     enum restore_ca ca;
     bool has_newer_records; /* the host has certificates, invitations or clusters that the backup lacks */
     bool has_expired;       /* the backup's certificate or its CA has expired */
+    bool has_unread_revocations; /* the host's list is damaged, or cannot be read */
     const struct revocations *revoked_now, *revoked_then;
     const char *options_now, *options_then;
 };
+
+/*
+ * Returns whether the host's revocations are added to the backup's. An entry names a cluster or node, and not
+ * a certificate, so under another CA it would hit certificates that nobody has revoked.
+ */
+bool restore_keeps_revocations(enum restore_ca ca);
 
 /* Appends the consequences of the restore, in paragraphs. Returns true if any is a warning. */
 bool restore_plan_put(const struct restore_plan *plan, struct q_buf *out);

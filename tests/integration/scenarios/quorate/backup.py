@@ -56,7 +56,6 @@ def test_backup_and_restore__nodes_reconnect_without_any_change(lab):
     assert "is running" in _quorate(host, *restore, status=3), "an arbiter without a unit is left alone"
     arbiter.stop()
     _quorate(host, *restore)
-    assert list(host.path("lib").glob("*/agreement-*")) == [], "agreements"
     arbiter.start()
     assert "not known for certain" in arbiter.log, f"the restored arbiter is careful: {arbiter.log}"
     cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)

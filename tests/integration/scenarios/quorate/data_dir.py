@@ -238,10 +238,8 @@ def _back_up_and_restore(arbiter, cluster):
     assert list(arbiter.outside.glob("run/state/*")), "the stopped arbiter has records"
     shown = arbiter.quorate("restore", "-", "--replace", "--yes", stdin=backup)
     assert f"-- -p {_PORT} -d" in " ".join(shown.split()), f"the options of the backup: {shown}"
-    assert [
-        *arbiter.outside.glob("run/state/*"),
-        *arbiter.outside.glob("lib/agreement-*"),
-    ] == [], "records after a restore"
+    assert list(arbiter.outside.glob("run/state/*")) == [], "grants after a restore"
+    assert list(arbiter.outside.glob("lib/agreement-*")), "the agreement is kept"
     assert len(list(arbiter.outside.glob("before-restore-*"))) == 1, "copies of the previous state"
     arbiter.start()
     assert (

@@ -376,6 +376,22 @@ def test_services_stale__nodes_that_ran_apart_are_stale_until_they_meet(lab, con
     _check_stale(cluster, reboot)
 
 
+def test_services_stale_after_restore__arbiter_still_knows_the_stale_nodes(lab):
+    """The same if the arbiter is restored from a backup that was made while no node was stale."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(tls="required")
+    wait_for("the agreement", lambda: status(cluster.nodes[1])["without_arbiter"]["available"], 30)
+    arbiter.host.run(["/usr/bin/mount", "--bind", "/usr/bin/false", "/usr/bin/systemctl"], ok=True)
+    arbiter.host.run(admin.command("backup", "/var/log/backup"), ok=True)
+
+    def restore():
+        arbiter.stop()
+        arbiter.host.run(admin.command("restore", "/var/log/backup", "--replace", "--yes"), timeout_s=180, ok=True)
+        arbiter.start()
+
+    _check_stale(cluster, restore)
+
+
 def test_services_stale_after_takeover__next_arbiter_knows_the_stale_nodes(lab):
     """The same with a group of arbiters."""
     group = Group(lab, members=1).start()
