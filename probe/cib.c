@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "probe/cib.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,18 @@
 #include "common/base/text.h"
 #include "probe/answer.h"
 #include "probe/xml.h"
+
+/*
+ * The names of DRBD's devices: /dev/drbd0, /dev/drbd_NAME, and udev's links below /dev/drbd/. The usual volume
+ * group for DRBD's backing disks, /dev/drbdpool, is not one of them.
+ */
+#define DRBD_PREFIX "/dev/drbd"
+#define DRBD_DEVICE DRBD_PREFIX "[0-9_/]*"
+#define LINBIT_AGENT(type) RESOURCES "//*[@provider='linbit' and @type='" type "']"
+
+/* Matches the elements whose instance attributes reach a service's agent. A group passes on its own. */
+#define PASSES_PARAMETERS                                                                                    \
+    "not(@class='stonith' or self::op or self::template[not(@id=" RESOURCES "//primitive/@template)])"
 
 bool cib_is_false(const char *word)
 {
@@ -95,6 +108,48 @@ static bool has_promotable(xmlDoc *cib)
     return found;
 }
 
+/*
+ * Returns whether a name-value pair is a parameter of a service. The pair, or its whole set, may be defined
+ * elsewhere and included by an id-ref.
+ */
+static bool is_parameter(xmlDoc *cib, const xmlNode *pair)
+{
+    const char *id = xml_attribute(pair, "id"), *set = xml_attribute(pair->parent, "id");
+
+    return xml_exists(cib,
+                      RESOURCES "//instance_attributes[@id='%s' or @id-ref='%s' or nvpair/@id-ref='%s']"
+                                "/parent::*[" PASSES_PARAMETERS "]",
+                      set, set, id);
+}
+
+/*
+ * Returns whether a service uses DRBD. DRBD 9 promotes a device when it is opened, so it needs no promotable
+ * resource, and may show only as a parameter of a file system or an iSCSI target. A UUID or a logical volume
+ * hides it, unless the agent drbd-attr publishes its state.
+ */
+static bool uses_drbd(xmlDoc *cib)
+{
+    xmlNodeSet *pairs = xml_select(cib, "/cib/configuration//nvpair[starts-with(@value, '" DRBD_PREFIX "')]");
+    bool found = xml_exists(cib, LINBIT_AGENT("drbd-attr"));
+
+    for (int i = 0; i < pairs->nodeNr && !found; i++)
+        found = fnmatch(DRBD_DEVICE, xml_attribute(pairs->nodeTab[i], "value"), 0) == 0 &&
+                is_parameter(cib, pairs->nodeTab[i]);
+    xmlXPathFreeNodeSet(pairs);
+    return found;
+}
+
+static void describe_replication(xmlDoc *cib, json_t *answer)
+{
+    bool has_drbd = uses_drbd(cib), promotes = has_promotable(cib);
+    bool promotes_drbd = promotes && xml_exists(cib, LINBIT_AGENT("drbd"));
+
+    json_object_set_new(answer, "promotable", json_boolean(has_drbd || promotes));
+    /* If DRBD promotes itself, no instance shows which nodes have a copy, so any node may. */
+    if (has_drbd && !promotes_drbd)
+        answer_set(answer, "node_storage", "DRBD");
+}
+
 void cib_describe_options(xmlDoc *cib, json_t *answer)
 {
     static const char *const policies[] = {"stop", "demote", "freeze", "ignore", NULL};
@@ -114,6 +169,6 @@ void cib_describe_options(xmlDoc *cib, json_t *answer)
     q_json_set_integer(&fencing, "wait_s", watchdog_wait_s(options));
     q_json_set_bool(&fencing, "new_names", knows_new_names(options));
     json_object_set_new(answer, "fencing", fencing);
-    json_object_set_new(answer, "promotable", json_boolean(has_promotable(cib)));
+    describe_replication(cib, answer);
     xmlXPathFreeNodeSet(options);
 }

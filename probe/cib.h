@@ -46,8 +46,8 @@ const char *cib_option(const xmlNodeSet *options, const char *name);
 bool cib_has_watchdog_fencing(const xmlNodeSet *options);
 
 /*
- * Sets the answer's members "without_quorum", "quorum_ignored", "fencing" and "promotable". A disabled fence
- * device counts as a device, until fencing_correct_device() has been called.
+ * Sets the answer's members "without_quorum", "quorum_ignored", "fencing", "promotable" and "node_storage". A
+ * disabled fence device counts as a device, until fencing_correct_device() has been called.
  */
 void cib_describe_options(xmlDoc *cib, json_t *answer);
 

@@ -298,7 +298,10 @@ struct services_report {
     bool is_cached;
     /* A hash that changes when the probe's answer does. Only services_probe_run() sets it. */
     uint32_t digest;
-    /* A promotable resource is configured. This is known even while the manager is stopped. */
+    /*
+     * A promotable resource is configured, or DRBD, which can promote itself. This is known even while the
+     * manager is stopped.
+     */
     bool has_promotable;
     /* The answer was not valid, and its list of instances, which was dropped, may have had a promoted one. */
     bool hides_promoted;

@@ -228,6 +228,66 @@ def test_fencing_options_are_read_by_the_names_of_the_running_version(probe, ver
     assert answer["without_quorum"] == ("fence" if enabled else "stop")
 
 
+# ---- DRBD without a promotable resource ----
+
+
+def _parameter(value, element="instance_attributes"):
+    return f'<{element} id="set"><nvpair id="pair" name="device" value="{value}"/></{element}>'
+
+
+def _mount(content, element="primitive", name="fs"):
+    return f'<{element} id="{name}" class="ocf" provider="heartbeat" type="Filesystem">{content}</{element}>'
+
+
+_DEVICE = _parameter("/dev/drbd0")
+_UNUSED_TEMPLATE = _mount(_DEVICE, "template", "t")
+_BUNDLE = '<bundle id="b"><docker image="i"/><network control-port="3121"/>{}</bundle>'
+
+
+@_cases(
+    minor=_mount(_DEVICE),
+    partition=_mount(_parameter("/dev/drbd1000p1")),
+    named=_mount(_parameter("/dev/drbd_mysql")),
+    by_resource=_mount(_parameter("/dev/drbd/by-res/mysql/0")),
+    by_disk=_mount(_parameter("/dev/drbd/by-disk/sdb1")),
+    iscsi=_mount(_DEVICE.replace("device", "path")).replace("Filesystem", "iSCSILogicalUnit"),
+    disabled=_mount(_DEVICE + meta("fs", **{"target-role": "Stopped"})),
+    group=f'<group id="g">{_mount(_DEVICE)}{PLAIN}</group>',
+    inherited=f'<group id="g">{_DEVICE}{_mount("")}</group>',
+    clone=f'<clone id="c">{_mount(_DEVICE)}</clone>',
+    bundle=_BUNDLE.format(_mount(_DEVICE)),
+    template=_UNUSED_TEMPLATE + '<primitive id="fs" template="t"/>',
+    reference_to_set=_UNUSED_TEMPLATE + _mount('<instance_attributes id-ref="set"/>'),
+    reference_to_pair=_UNUSED_TEMPLATE
+    + _mount('<instance_attributes id="s"><nvpair id-ref="pair"/></instance_attributes>'),
+    attributes='<clone id="c"><primitive id="a" class="ocf" provider="linbit" type="drbd-attr"/></clone>',
+)
+def test_service_on_drbd_is_replicated_data(probe, case):
+    answer = probe(case)
+    assert (answer["promotable"], answer.get("node_storage")) == (True, "DRBD")
+
+
+@_cases(
+    disk=_mount(_parameter("/dev/sdb1")),
+    backing_volume=_mount(_parameter("/dev/drbdpool/data")),
+    other_path=_mount(_parameter("/srv/dev/drbd0")),
+    sentence=_mount(_parameter("moved from /dev/drbd0")),
+    meta_attribute=_mount(_parameter("/dev/drbd0", "meta_attributes")),
+    description=PLAIN.replace("/>", ' description="/dev/drbd0"/>'),
+    operation=_mount(f'<operations><op id="m" name="monitor" interval="10s">{_DEVICE}</op></operations>'),
+    unused_template=_UNUSED_TEMPLATE + PLAIN,
+    fence_device=f'<primitive id="f" class="stonith" type="fence_scsi">{_DEVICE}</primitive>',
+)
+def test_mention_of_drbd_is_no_replicated_data(probe, case):
+    answer = probe(case)
+    assert (answer["promotable"], answer.get("node_storage")) == (False, None)
+
+
+def test_drbd_under_its_own_agent_is_judged_by_its_instances(probe):
+    answer = probe(DRBD + _mount(_DEVICE))
+    assert (answer["promotable"], answer.get("node_storage")) == (True, None)
+
+
 # ---- issues ----
 
 

@@ -340,7 +340,7 @@ static void doubt_replication(const struct facts *facts, const struct node_facts
     if (advice->answer != CAN_STOP_YES || (names.count == 0 && storage[0] == '\0'))
         return;
     *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = ""};
-    if (storage[0] != '\0') {
+    if (storage[0] != '\0' && services_are_guests(&facts->services)) {
         SAY(advice->text,
             "Unknown. Quorum and the placement of the services are fine, but the storage on the nodes (%s) "
             "is not "
@@ -350,6 +350,8 @@ static void doubt_replication(const struct facts *facts, const struct node_facts
             storage, node->name, node->name);
         return;
     }
+    if (storage[0] != '\0')
+        SAY(names.text, "%s%s", names.count > 0 ? " and of " : "", storage);
     SAY(advice->text,
         "Unknown. Quorum and the placement of the services are fine, but the replication of %s is not "
         "checked. "
