@@ -213,6 +213,26 @@ void notify_start_sender(uint64_t timeout_ms)
     run_sender(timeout_ms);
 }
 
+/*
+ * Reads the URL from standard input, and fails if more text has come with it. It does not wait for the end of
+ * the input, because someone may be typing.
+ */
+static enum q_err read_url(char *line, int size, struct q_failure *why)
+{
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    char more[TARGET_URL_SIZE];
+
+    setbuf(stdin, NULL); /* poll() would not see what is in the buffer */
+    if (fgets(line, size, stdin) == NULL)
+        return q_fail(why, Q_ERR_INVALID, "There is no URL on standard input.");
+    while (poll(&input, 1, 0) > 0 && fgets(more, sizeof(more), stdin) != NULL) {
+        if (one_line_trim(more)[0] != '\0')
+            return q_fail(why, Q_ERR_INVALID,
+                          "Standard input has more than one line. Run this command once for each URL.");
+    }
+    return Q_OK;
+}
+
 enum q_err run_notify(struct call *call, struct q_failure *why)
 {
     const struct notify_options *options = &call->notify;
@@ -228,8 +248,8 @@ enum q_err run_notify(struct call *call, struct q_failure *why)
     if (geteuid() != 0 && arbiter_data_dir() == NULL)
         return q_fail(why, Q_ERR_ACCESS, "Run this command with sudo.");
     if (word != NULL && strcmp(word, "-") == 0) {
-        if (fgets(line, sizeof(line), stdin) == NULL)
-            return q_fail(why, Q_ERR_INVALID, "There is no URL on standard input.");
+        if (read_url(line, sizeof(line), why) != Q_OK)
+            return Q_ERR_INVALID;
     } else if (word != NULL) {
         snprintf(line, sizeof(line), "%s", word);
     }
@@ -245,5 +265,7 @@ enum q_err run_notify(struct call *call, struct q_failure *why)
         printf("%-8s  %s\n", list->entries[i].name, list->entries[i].target.label);
     if (list->count == 0)
         puts(NO_TARGETS);
+    if (list->ignored[0] != '\0')
+        fprintf(stderr, "%s\n", list->ignored);
     return Q_OK;
 }

@@ -99,7 +99,8 @@ static enum q_err explain_refusal(const struct target *target, long status, curl
 
     if (is_deferral(status, retry_after_s)) {
         err = Q_ERR_AGAIN;
-        setback->retry_after_s = retry_after_s > 0 ? (uint64_t)retry_after_s : 0;
+        if (retry_after_s > 0 && target_trusts_retry_after(target))
+            setback->retry_after_s = (uint64_t)retry_after_s;
     }
     target_redact(target, answer);
     for (const char *word; (word = strtok_r(answer, " \t\r\n", &answer)) != NULL;)

@@ -44,47 +44,53 @@ const char *notify_path(enum notify_path which)
     return paths[which].made;
 }
 
-/* Reads the first line that is not blank, and trims it. */
-static bool read_first_line(const char *path, char *line, int size)
-{
-    FILE *file = fopen(path, "re");
-
-    if (file == NULL)
-        return false;
-    line[0] = '\0';
-    while (line[0] == '\0' && fgets(line, size, file) != NULL)
-        one_line_trim(line);
-    line[strcspn(line, "\r")] = '\0';
-    fclose(file);
-    return true;
-}
-
 /* ---- targets and hooks ---- */
 
-/* Reads one file into `target`. Returns NULL, or the reason why the file is ignored. */
-typedef const char *reader(const char *path, struct target *target);
+/*
+ * Reads one file into `target`, and returns whether that can be used. Sets *problem if the file, or a part of
+ * it, is ignored.
+ */
+typedef bool reader(const char *path, struct target *target, const char **problem);
 
-static const char *read_target(const char *path, struct target *target)
+/* Takes the next line that is neither blank nor a comment, and trims it. Returns NULL at the end. */
+static const char *next_line(char **rest)
 {
-    char url[2 * TARGET_URL_SIZE]; /* so that an overlong URL is still overlong after trimming */
-
-    if (!read_first_line(path, url, sizeof(url)))
-        return "cannot be read";
-    return target_parse(url, target) ? NULL : "has no valid URL";
+    for (char *line; (line = strsep(rest, "\r\n")) != NULL;) {
+        if (one_line_trim(line)[0] != '\0' && line[0] != '#')
+            return line;
+    }
+    return NULL;
 }
 
-static const char *read_hook(const char *path, struct target *target)
+/* The first URL stays in use if more follow, so that a mistake in the file cannot end its alerts. */
+static bool read_target(const char *path, struct target *target, const char **problem)
+{
+    struct q_buf text = {0};
+    bool is_read = file_read_path(path, &text);
+    char *rest = is_read ? (char *)text.data : NULL;
+    const char *url = next_line(&rest);
+    bool is_valid = url != NULL && target_parse(url, target);
+
+    if (!is_valid)
+        *problem = is_read ? "has no valid URL" : "cannot be read";
+    else if (next_line(&rest) != NULL)
+        *problem = "has more than one line, and only the first is used. Give each URL a file of its own";
+    q_buf_fini(&text);
+    return is_valid;
+}
+
+static bool read_hook(const char *path, struct target *target, const char **problem)
 {
     struct stat st;
 
     if (fnmatch("+([a-zA-Z0-9_-])", strrchr(path, '/') + 1, FNM_EXTMATCH) != 0)
-        return "may have only letters, digits, _ and - in its name";
-    if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_mode & S_IXUSR) == 0)
-        return "is not an executable file";
+        *problem = "may have only letters, digits, _ and - in its name";
+    else if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_mode & S_IXUSR) == 0)
+        *problem = "is not an executable file";
     *target = (struct target){.kind = TARGET_HOOK};
     SAY(target->address, "%s", path);
     SAY(target->label, "the hook %s", path);
-    return NULL;
+    return *problem == NULL;
 }
 
 static int is_meant(const struct dirent *entry)
@@ -106,15 +112,15 @@ static void read_directory(enum notify_path which, reader *read_one, struct noti
     if (count < 0 && errno != ENOENT)
         ignore(list, notify_path(which), "cannot be read");
     for (int i = 0; i < count; i++) {
-        const char *problem = "is one too many";
+        const char *problem = NULL;
         char path[PATH_MAX] = "";
 
         SAY(path, "%s/%s", notify_path(which), names[i]->d_name);
-        if (list->count < NOTIFY_TARGETS_MAX)
-            problem = read_one(path, &list->entries[list->count].target);
-        if (problem == NULL)
+        if (list->count == NOTIFY_TARGETS_MAX)
+            problem = "is one too many";
+        else if (read_one(path, &list->entries[list->count].target, &problem))
             snprintf(list->entries[list->count++].name, NAME_MAX + 1, "%s", names[i]->d_name);
-        else
+        if (problem != NULL)
             ignore(list, path, problem);
         free(names[i]);
     }
@@ -163,10 +169,12 @@ void notify_read_facts(struct notify_facts *facts)
     facts->count = list->count;
     SAY(facts->ignored, "%s", list->ignored);
     for (unsigned i = 0; i < list->count; i++) {
-        char path[PATH_MAX], sentence[FACTS_WHY_SIZE];
+        struct q_buf sentence = {0};
+        char path[PATH_MAX];
 
         failure_path(&list->entries[i].target, path);
-        if (read_first_line(path, sentence, sizeof(sentence)))
-            words_continue(facts->failing, sizeof(facts->failing), sentence);
+        if (file_read_path(path, &sentence))
+            words_continue(facts->failing, sizeof(facts->failing), (const char *)q_buf_bytes(&sentence));
+        q_buf_fini(&sentence);
     }
 }

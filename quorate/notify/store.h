@@ -33,7 +33,7 @@ struct notify_list {
         char name[NAME_MAX + 1]; /* the name of the target's file */
         struct target target;
     } entries[NOTIFY_TARGETS_MAX];
-    char ignored[FACTS_WHY_SIZE]; /* sentences about the files that were ignored */
+    char ignored[FACTS_WHY_SIZE]; /* sentences about the files, or lines, that were ignored */
 };
 
 /* Reads the targets, and then the hooks. The result is valid until the next call. */

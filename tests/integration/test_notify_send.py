@@ -132,6 +132,33 @@ def test_deferred_message_is_sent_again_when_the_server_asks():
     assert len(Receiver.requests) == 4 and Receiver.requests[1].time - Receiver.requests[0].time > 1.9
 
 
+@pytest.mark.parametrize("path", ["/api/webhooks/1/x", "/api/v6/webhooks/1/x?thread_id=2", "/api/webhooks/1/x/slack"])
+@sandboxed
+def test_discord_pause_in_milliseconds_does_not_hold_alerts(path):
+    url = prepare() + path
+    Receiver.answers += [(429, "1500")]
+    save(DATA / "notify.d/x", url)
+    waiting = leave_message(url)
+    with sender():
+        wait_for("the delivery", lambda: not waiting.exists(), 45)
+    assert len(Receiver.requests) == 2
+
+
+@sandboxed
+def test_second_url_is_reported_and_the_first_still_works():
+    base = prepare()
+    with sender():
+        for separator in ("\n", "\r\n", "\r", "\n\n# and\n"):
+            save(DATA / "notify.d/x", f"{base}/first{separator}{base}/second")
+            for said in (run(QUORATE, "notify"), run(QUORATE, "notify", "--test", status=FAILED)):
+                assert "notify.d/x has more than one line" in said and "/second" not in said
+        save(DATA / "notify.d/x", f"# ours\n{base}/first\n\n#{base}/second\n")
+        run(QUORATE, "notify", "--test")
+        save(WORK / "urls", f"{base}/third\n{base}/fourth\n")
+        assert "once for each URL" in run("sh", "-c", f"{QUORATE} notify - <urls", status=FAILED)
+    assert [one.path for one in Receiver.requests] == ["/first"] * 5
+
+
 @sandboxed
 def test_mail_is_sent_again_soon_after_a_temporary_failure():
     """If it counted as sent, the third attempt would come after a minute."""

@@ -30,6 +30,9 @@ struct target {
 /* Parses a target's URL. Returns false unless it has one of the forms that quorate(8) lists. */
 bool target_parse(const char *url, struct target *target);
 
+/* Returns whether the header Retry-After in the target's answers is known to be in seconds. */
+bool target_trusts_retry_after(const struct target *target);
+
 /*
  * Replaces with asterisks any part of the target's URL that the server's answer quotes, as it may be secret.
  */
