@@ -63,7 +63,7 @@ static void set_number(json_t *forecast, const char *key, uint64_t value)
  */
 static json_t *load(json_t *nodes)
 {
-    json_t *forecast = getenv("CIB_file") == NULL ? json_load_file(KEPT, 0, NULL) : NULL, *empty;
+    json_t *forecast = getenv("CIB_file") == NULL ? q_json_parse_file(KEPT) : NULL, *empty;
 
     if (json_equal(json_object_get(forecast, "nodes"), nodes))
         return forecast;

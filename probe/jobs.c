@@ -28,7 +28,7 @@ static json_t *read_states(void)
         if (file.size == 0)
             states = json_object();
         else
-            states = json_loadb((const char *)q_buf_bytes(&file), file.size, JSON_ALLOW_NUL, NULL);
+            states = q_json_parse(q_buf_bytes(&file), file.size, JSON_ALLOW_NUL, NULL);
     }
     q_buf_fini(&file);
     return states;

@@ -243,7 +243,7 @@ static json_t *read_lrm_status(const char *name)
     char path[PATH_MAX];
 
     snprintf(path, sizeof(path), PROXMOX "/nodes/%s/lrm_status", name);
-    return json_load_file(path, 0, NULL);
+    return q_json_parse_file(path);
 }
 
 /* Returns whether an active HA guest names this node under `key`, which is "node" (its owner) or "target". */
@@ -386,9 +386,9 @@ bool proxmox_describe(json_t *answer)
      */
     if (!file_may_exist(PROXMOX))
         return false;
-    state = (struct state){.members = json_load_file(PROXMOX "/.members", 0, NULL),
-                           .guests = json_load_file(PROXMOX "/.vmlist", 0, NULL),
-                           .ha = json_load_file(PROXMOX "/ha/manager_status", 0, NULL),
+    state = (struct state){.members = q_json_parse_file(PROXMOX "/.members"),
+                           .guests = q_json_parse_file(PROXMOX "/.vmlist"),
+                           .ha = q_json_parse_file(PROXMOX "/ha/manager_status"),
                            .running_here = find_running_here(),
                            .reported_running = find_reported_running()};
     drop_incoming(&state);

@@ -8,6 +8,7 @@
 
 #include "common/base/printable.h"
 #include "common/os/clock.h"
+#include "common/os/file.h"
 
 /* The base cost of each answer, so that even an endless series of empty pages uses up the budget. */
 #define ANSWER_COST 262144
@@ -25,6 +26,27 @@ uint64_t q_json_cost(const char *text, size_t size)
             cost += VALUE_COST;
     }
     return cost;
+}
+
+json_t *q_json_parse(const void *text, size_t size, size_t flags, json_error_t *error)
+{
+    if (q_json_cost(text, size) <= CONTROL_JSON_BUDGET)
+        return json_loadb(text, size, flags, error);
+    if (error != NULL) {
+        *error = (json_error_t){.line = 1};
+        snprintf(error->text, sizeof(error->text), "it would need more than the limit of %zu MiB of memory",
+                 CONTROL_JSON_BUDGET >> 20);
+    }
+    return NULL;
+}
+
+json_t *q_json_parse_file(const char *path)
+{
+    struct q_buf text = {0};
+    json_t *json = file_read_path(path, &text) ? q_json_parse(q_buf_bytes(&text), text.size, 0, NULL) : NULL;
+
+    q_buf_fini(&text);
+    return json;
 }
 
 static bool disarm_string(json_t *string)

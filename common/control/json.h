@@ -32,6 +32,15 @@
 uint64_t q_json_cost(const char *text, size_t size);
 
 /*
+ * Parses like json_loadb(), but fails if that would need more than CONTROL_JSON_BUDGET. `error` may be NULL.
+ * Use it for any text whose size has no small limit.
+ */
+json_t *q_json_parse(const void *text, size_t size, size_t flags, json_error_t *error);
+
+/* Parses a file with q_json_parse(). Returns NULL if it cannot be read, is not JSON, or is too large. */
+json_t *q_json_parse_file(const char *path);
+
+/*
  * Parses a daemon's answer for a tool, which may run as root and does not trust the daemon. Control
  * characters in strings become '?'. Returns NULL if the answer is not JSON, or is too large. The answer's
  * estimated size in memory is subtracted from *budget. If the budget is too small, it becomes 0.

@@ -9,6 +9,7 @@
 #include "common/base/hash.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
+#include "common/control/json.h"
 #include "common/probe/probe.h"
 #include "common/wire/wire.h"
 
@@ -586,7 +587,7 @@ static bool read_valid(json_t *root, struct services_report *report, char proble
 void services_decode(const void *text, size_t size, struct services_report *report)
 {
     json_error_t error;
-    json_t *root = json_loadb(text, size, 0, &error);
+    json_t *root = q_json_parse(text, size, 0, &error);
     char problem[SERVICES_TEXT_SIZE] = "";
 
     clear_counts(report);

@@ -231,7 +231,7 @@ void tracker_record_decode(struct tracker_record *record, const uint8_t *bytes, 
     size -= sizeof(checksum);
     if (checksum != hash_bytes(HASH_START, bytes, size))
         return;
-    archive.object = json_loadb((const char *)bytes, size, 0, NULL);
+    archive.object = q_json_parse(bytes, size, 0, NULL);
     transfer_record(archive, record);
     json_decref(archive.object);
 }

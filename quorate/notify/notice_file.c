@@ -86,7 +86,7 @@ const char *notice_file_read(const char *path, struct notice *notice)
     struct q_buf text = {0};
 
     if (file_read_path(path, &text)) {
-        json_t *json = json_loadb((const char *)q_buf_bytes(&text), text.size, 0, NULL);
+        json_t *json = q_json_parse(q_buf_bytes(&text), text.size, 0, NULL);
 
         if (!decode(json, notice))
             problem = "it is damaged, or was written by a newer version";

@@ -176,6 +176,20 @@ static void given_many(const char *list, const char *rest, unsigned count)
     q_buf_fini(&answer);
 }
 
+TEST(an_answer_that_would_need_too_much_memory_is_not_parsed)
+{
+    struct q_buf answer = {0};
+
+    text_append(&answer, "{\"unknown\": [");
+    for (unsigned i = 0; i < 2000000; i++)
+        q_buf_append(&answer, "{},", 3);
+    text_append(&answer, "{}]}");
+    services_decode(q_buf_bytes(&answer), answer.size, &facts.services);
+    q_buf_fini(&answer);
+    assert_non_null(strstr(facts.services.problem, "limit of 512 MiB"));
+    assert_int_equal(services_data(&facts.services), SERVICES_DATA_UNKNOWN);
+}
+
 TEST(a_list_past_its_limit_names_the_limit_and_keeps_the_weight)
 {
     static const struct {
