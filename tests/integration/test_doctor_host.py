@@ -115,14 +115,27 @@ def test_probe_that_was_saved_with_crlf_has_its_first_line_named():
         assert b"its first line ends with a carriage return" in Path("/run/quorate/services").read_bytes()
 
 
+def _configure_host(host):
+    Path("/etc/corosync/corosync.conf").write_bytes(
+        b"totem {\ncluster_name: alpha\n}\nquorum {\ndevice {\nmodel: net\nnet {\ntls: off\nhost: %s\n}\n}\n}\n" % host
+    )
+
+
 @sandboxed
 def test_doctor_does_not_take_a_host_with_a_comment_for_the_host_alone():
-    Path("/etc/corosync/corosync.conf").write_text(
-        "totem {\ncluster_name: alpha\n}\nquorum {\ndevice {\nmodel: net\nnet {\n"
-        "tls: off\nhost: 127.0.0.1 # the NAS\n}\n}\n}\n"
-    )
+    _configure_host(b"127.0.0.1 # the NAS")
     with _arbiter():
         assert '"127.0.0.1 # the NAS" contains a blank' in _findings()["test_connection"]
+
+
+@sandboxed
+def test_doctor_names_an_invisible_character_in_the_host():
+    with _arbiter():
+        for host, name in (("\u00a0localhost", "U+00A0"), ("localhost\u2005", "U+2005"), ("local\u200dhost", "U+200D")):
+            _configure_host(host.encode())
+            assert name in _findings()["test_connection"]
+        _configure_host(b"local\xa0host")
+        assert "not UTF-8" in _findings()["test_connection"]
 
 
 @sandboxed

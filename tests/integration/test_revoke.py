@@ -88,6 +88,7 @@ def test_invite_prints_only_commands_that_can_work():
         assert "--port" in invite_really(f"--host={host}", "alpha", status=3)
     for host in ("fd00::5", "fe80::5%eth0", "nas"):
         assert f"join {host} code" in invite_really(f"--host=\u00a0{host} ", "alpha")
+    assert "U+00AD" in invite_really("--host=n\u00adas", "alpha", status=3)
     assert "one node" in invite_really("--host=nas", "alpha", "n1\u00a0n2", status=3)
 
 

@@ -10,6 +10,7 @@
 
 #include "common/base/array.h"
 #include "common/base/hash.h"
+#include "common/base/one_line.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
@@ -257,6 +258,31 @@ static void read_hosts(struct device_reading *r)
             return;
         text = next + 1;
     }
+}
+
+/*
+ * Names an invisible character in a host, which would otherwise look like a failure of DNS. That is an error
+ * only if no other host is left, because one arbiter of a group is enough for the vote.
+ */
+static void check_hosts(struct device_reading *r)
+{
+    char problem[DEVICE_CONFIG_ERR_SIZE] = "";
+    bool has_usable = false;
+
+    for (uint32_t i = 0; i < r->config->agent.host_count; i++) {
+        const char *host = r->config->host_list[i];
+        const struct odd_blank *odd = one_line_find_odd_blank(host);
+
+        if (odd == NULL)
+            has_usable = true;
+        else
+            snprintf(problem, sizeof(problem),
+                     NET "host contains %s in \"%.64s\": type that line again by hand", odd->name, host);
+    }
+    if (problem[0] != '\0' && has_usable)
+        warn(r, "%s", problem);
+    else if (problem[0] != '\0')
+        refuse(r, "%s", problem);
 }
 
 static void read_port(struct device_reading *r)
@@ -567,6 +593,7 @@ enum q_err device_config_parse(const struct keys *keys, const struct device_limi
     read_stale_node(&r);
     read_force_ip_version(&r);
     read_hosts(&r);
+    check_hosts(&r);
     read_port(&r);
     check_votes(&r);
     read_debug(&r);

@@ -211,6 +211,28 @@ TEST(each_key_accepts_valid_values_and_rejects_invalid_ones)
     }
 }
 
+TEST(invisible_character_in_the_only_host_is_named)
+{
+    static const char *const cases[][2] = {{"\302\240arbiter", "U+00A0"},
+                                           {"arbiter\342\200\212", "U+200A"},
+                                           {"arb\302\255iter", "U+00AD"},
+                                           {"10.0.0.1\342\200\217", "U+200F"}};
+
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        remove_key(NET "host");
+        text(NET "host", cases[i][0]);
+        refuse(cases[i][1]);
+    }
+}
+
+TEST(invisible_character_in_one_of_several_hosts_is_only_a_warning)
+{
+    remove_key(NET "host");
+    text(NET "host", "a,\302\240b");
+    accept();
+    assert_non_null(strstr(config.warning, "U+00A0"));
+}
+
 TEST(key_of_the_wrong_type_is_treated_as_absent)
 {
     number(NET "port", KEY_U16, 77);
