@@ -32,6 +32,19 @@ static json_t *text(const char *bytes)
     return json_string(plain);
 }
 
+/* Returns a text that holds a command, like text(). Backslashes stay single, so that it can be pasted. */
+static json_t *command_text(const char *bytes)
+{
+    json_t *string = text(bytes);
+    char copy[4 * FACTS_WHY_SIZE] = "";
+
+    if (!json_is_string(string))
+        return string;
+    SAY(copy, "%s", json_string_value(string));
+    json_decref(string);
+    return json_string(printable_undouble(copy));
+}
+
 static json_t *time_or_null(int64_t time_s)
 {
     return time_s != 0 ? q_json_time_s((time_t)time_s) : json_null();
@@ -427,7 +440,7 @@ static json_t *parts(const char *marked)
 
         end = strchrnul(start, WORDS_MARK);
         printable_text(start, (size_t)(end - start), plain, sizeof(plain));
-        q_json_append(&array, json_string(plain));
+        q_json_append(&array, json_string(printable_undouble(plain)));
         if (*end == '\0')
             return array;
     }
@@ -458,7 +471,7 @@ static void set_remedy(json_t **object, const struct remedy *remedy)
     SAY(one_line, "%s", remedy->text);
     for (char *at = one_line; (at = strchr(at, '\n')) != NULL;)
         *at = ' ';
-    q_json_set(object, "remedy", text(one_line));
+    q_json_set(object, "remedy", command_text(one_line));
     q_json_set(object, "remedy_parts", parts(one_line));
     q_json_set(object, "remedy_blocks", remedy_blocks(*remedy));
 }
@@ -475,7 +488,7 @@ static json_t *all_findings(const struct findings *findings, const struct headli
         json_t *object = json_object();
 
         headline_details(top, findings, i, details, sizeof(details));
-        q_json_set(&object, "id", text(finding_id(f).text));
+        q_json_set(&object, "id", command_text(finding_id(f).text));
         q_json_set_text(&object, "name", f->name);
         q_json_set(&object, "subject", text(f->subject.name));
         q_json_set(&object, "subject_kind", text(kinds[f->subject.kind]));

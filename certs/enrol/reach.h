@@ -18,7 +18,10 @@
  */
 enum q_err certs_reach(const char *host, uint16_t port, int *fd, struct q_failure *why);
 
-/* Fails with Q_ERR_INVALID if a host that the user has typed is a URL, has a port, or is in brackets. */
+/*
+ * Fails with Q_ERR_INVALID if a host that the user has typed is a URL, is in brackets, or has a port or an
+ * invisible character.
+ */
 enum q_err certs_check_host(const char *host, struct q_failure *why);
 
 #endif

@@ -108,3 +108,16 @@ bool printable_text(const void *bytes, size_t byte_count, char *text, size_t siz
     text[used] = '\0';
     return true;
 }
+
+char *printable_undouble(char *text)
+{
+    char *to = text;
+
+    for (const char *from = text; *from != '\0'; from++) {
+        if (from[0] == '\\' && from[1] == '\\')
+            from++;
+        *to++ = *from;
+    }
+    *to = '\0';
+    return text;
+}

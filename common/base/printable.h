@@ -18,6 +18,12 @@
 bool printable_text(const void *bytes, size_t byte_count, char *text, size_t size);
 
 /*
+ * Makes the doubled backslashes of printable_text() single again, in place, and returns `text`. Use it for a
+ * name that will be compared, or become part of a command. \xNN stays, so the text remains safe to show.
+ */
+char *printable_undouble(char *text);
+
+/*
  * Replaces control characters and invalid UTF-8 with '?', in place, because such bytes could control a
  * terminal. If `lines` is true, tabs and newlines are kept. Use it for text from other programs.
  */

@@ -22,7 +22,7 @@ static void add_text(struct builder *builder, const char *text)
     add(builder, text, strlen(text));
 }
 
-/* The quoting uses no backslash, because printable_text() would double it in the log and in JSON. */
+/* The quoting uses no backslash, because printable_text() would double it in most of the JSON. */
 static void add_quoted(struct builder *builder, const char *text)
 {
     if (shell_is_plain(text)) {

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "certs/enrol/daemon.h"
+#include "common/base/printable.h"
 #include "quorate/commands/commands.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
@@ -98,11 +99,12 @@ static enum q_err print_history(const struct facts *facts, bool json, struct q_f
 static void print_decision(const struct arbiter_facts *arbiter, json_t *decision, bool json)
 {
     static const struct cluster_facts forgotten;
-    const char *name = q_json_string(decision, "cluster");
-    const struct cluster_facts *cluster = served_find(arbiter, name);
+    const struct cluster_facts *cluster;
     const struct cause cause = cause_read(q_json_string(decision, "cause"));
-    char text[4096] = "";
+    char name[2 * FACTS_TEXT_SIZE] = "", text[4096] = "";
 
+    SAY(name, "%s", q_json_string(decision, "cluster"));
+    cluster = served_find(arbiter, printable_undouble(name));
     if (!served_decision(cluster != NULL ? cluster : &forgotten, &cause, text, sizeof(text)))
         SAY(text, "%s", q_json_string(decision, "text"));
     if (json) {

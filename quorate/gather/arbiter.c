@@ -74,6 +74,15 @@ static void take_text(const json_t *object, const char *key, char *shown, size_t
     copy_text(q_json_string(object, key), shown, size);
 }
 
+/* Takes a cluster's name as the administrator types it. The arbiter's JSON doubles each backslash. */
+static void take_name(const json_t *object, const char *key, char name[FACTS_TEXT_SIZE])
+{
+    char doubled[2 * FACTS_TEXT_SIZE];
+
+    take_text(object, key, doubled, sizeof(doubled));
+    copy_text(printable_undouble(doubled), name, FACTS_TEXT_SIZE);
+}
+
 /*
  * Sends a request, and returns the JSON answer or NULL. *state says whether the arbiter answered at all.
  * Unless `is_busy` is NULL, it says whether the arbiter hung up, as it does when it has too many callers.
@@ -136,7 +145,7 @@ static void read_cluster(const json_t *object, struct cluster_facts *cluster, st
     size_t index;
     json_t *one;
 
-    take_text(object, "name", cluster->name, sizeof(cluster->name));
+    take_name(object, "name", cluster->name);
     cluster->cause = cause_read(q_json_string(object, "cause"));
     cluster->expected_votes = (uint32_t)json_integer_value(json_object_get(object, "expected_votes"));
     take_text(object, "decision", cluster->decision, sizeof(cluster->decision));
@@ -202,7 +211,7 @@ static bool read_entries(const struct facts *facts, struct history *history)
         /* Leave newer entries for the next poll. The facts of this poll may lack the names of their nodes. */
         if (entry.number > facts->arbiter.newest_entry)
             break;
-        take_text(one, "cluster", cluster, sizeof(cluster));
+        take_name(one, "cluster", cluster);
         polled_read_entry(history, &facts->arbiter, &entry);
     }
     json_decref(answer);

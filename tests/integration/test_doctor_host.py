@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import socketserver
 import subprocess
@@ -12,6 +13,7 @@ import threading
 
 import pytest
 
+from lab import qnet
 from lab.one_host import BIN, WORK, run, sandboxed
 from lab.wait import wait_for
 
@@ -150,6 +152,28 @@ def test_printed_commands_work_for_a_data_directory_with_a_blank():
     finding = next(one for one in _report(*wrapper)["findings"] if one["name"] == "private_keys")
     run("sh", "-ec", finding["remedy_parts"][1])
     assert "private_keys" not in _findings(*wrapper)
+
+
+@pytest.mark.parametrize("name", ["CORP\\db", "\\\\nas\\x41\\", "it's \\ $HOME"])
+@sandboxed
+def test_printed_commands_work_for_a_cluster_with_a_backslash(name):
+    def vanished():
+        return next((one for one in _report()["findings"] if one["name"] == "clusters_vanished"), None)
+
+    Path("/var/lib/corosync-qnetd").mkdir()
+    with _arbiter():
+        node = qnet.Probe("127.0.0.1", None, timeout_s=60).join(name, 1)
+        node.send(qnet.lists([1]))
+        node.wait_vote(qnet.ACK)
+        node.close()
+        wait_for("the finding", vanished, 60)
+        finding = vanished()
+        forget = finding["remedy_parts"][-2]
+        assert forget in finding["remedy"] and forget in run(QUORATE, "doctor", status=2)
+        assert f'"{name}": ' in run(QUORATE, "log", name)
+        assert shlex.split(finding["id"]) == ["clusters_vanished", name]
+        run("sh", "-ec", f'quorate() {{ {QUORATE} "$@"; }}; {forget}')
+        assert vanished() is None
 
 
 @pytest.mark.parametrize(

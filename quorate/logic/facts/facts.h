@@ -605,7 +605,7 @@ enum obstacle facts_obstacle(const struct facts *facts);
 
 /*
  * Appends a sentence if one of the arbiter's hosts, as device_next_host() gives it, cannot be a name because
- * it has a blank. Returns whether it has.
+ * it has a blank or an invisible character. Returns whether it has.
  */
 bool facts_explain_blank(const char *host, char *text, size_t size);
 

@@ -115,6 +115,7 @@ struct words words_title(const char *text)
             length = (size_t)(end - text);
     }
     printable_text(text, length, title.text, WORDS_TITLE_MAX + 1);
+    printable_undouble(title.text);
     return title;
 }
 

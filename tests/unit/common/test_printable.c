@@ -27,6 +27,14 @@ TEST(control_characters_and_backslashes_are_escaped)
     assert_string_equal(shown("\302\205", 2), "\\xc2\\x85"); /* a C1 control */
 }
 
+TEST(undoubling_restores_backslashes_but_no_control_character)
+{
+    char text[32];
+
+    printable_text("\\\\a\\x41\n\\", 9, text, sizeof(text));
+    assert_string_equal(printable_undouble(text), "\\\\a\\x41\\x0a\\");
+}
+
 TEST(invalid_utf8_is_escaped)
 {
     assert_string_equal(shown("\377\200", 2), "\\xff\\x80");
