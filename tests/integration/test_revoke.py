@@ -1,14 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What `quorate revoke` and `invite` choose and print. A fake arbiter says which certificates the nodes use."""
+"""What `quorate revoke` and `invite` choose and print. A fake arbiter says which certificates the nodes use,
+unless a test needs a real one."""
 
+import contextlib
 import json
 import pathlib
+import re
+import socket
 import socketserver
+import subprocess
 import threading
 
 import pytest
 
 from lab.one_host import BIN, run, sandboxed
+from lab.wait import wait_for
 
 SOCKET = pathlib.Path("/run/corosync-qnetd/corosync-qnetd.sock")
 INVITATIONS = pathlib.Path("/var/lib/corosync-qnetd/invitations")
@@ -101,3 +107,51 @@ def test_node_is_told_to_give_a_port_with_its_option():
     for command in ("enrol", "join"):
         assert "--port" in run(BIN / "quorate/quorate", command, "127.0.0.1:5403", status=3)
     assert "--port" in run(certutil, "--renew", "--host=127.0.0.1:5403", status=2)
+
+
+@contextlib.contextmanager
+def real_arbiter():
+    with subprocess.Popen([BIN / "corosync-qnetd", "-f", "-l", "127.0.0.1"]) as daemon:
+        try:
+            wait_for("the arbiter", lambda: run(BIN / "corosync-qnetd-tool", "-s", status=None) == 0, 60)
+            yield
+        finally:
+            daemon.terminate()
+
+
+def enrol_n2():
+    code = re.search(r"code (\S+)", invite_really("--host=127.0.0.1", "alpha", "n2"))[1]
+    run("sh", "-c", f"echo {code} | {BIN}/quorate/quorate --timeout=60 enrol 127.0.0.1")
+
+
+@pytest.mark.ci
+@sandboxed
+def test_revocation_is_undone_by_a_new_code_or_an_edit_but_not_by_a_restore():
+    def renew(status):
+        return run(BIN / "corosync-qdevice-net-certutil", "--renew", "--host=127.0.0.1", status=status)
+
+    def restore():
+        run(BIN / "quorate/quorate", "restore", "backup", "--replace", "--force")
+
+    socket.sethostname("n2")
+    pathlib.Path("/etc/corosync/corosync.conf").write_text(
+        "totem {\ncluster_name: alpha\n}\nnodelist {\nnode {\nname: n2\nnodeid: 2\nring0_addr: 127.0.0.1\n}\n}\n"
+    )
+    SOCKET.parent.mkdir()
+    INVITATIONS.mkdir(parents=True)
+    run(BIN / "corosync-qnetd-certutil", "-i", "--pem")
+    with real_arbiter():
+        enrol_n2()
+        run(BIN / "quorate/quorate", "backup", "backup")
+        run(BIN / "quorate/quorate", "revoke", "--force", "alpha", "n2")
+    restore()
+    with real_arbiter():
+        assert "revoked" in renew(status=3)
+        enrol_n2()
+    restore()
+    with real_arbiter():
+        renew(status=0)
+        run(BIN / "quorate/quorate", "revoke", "--force", "alpha", "n2")
+        renew(status=3)
+        run("sed", "-i", r"\| n2/alpha$|d", "/etc/corosync/qnetd/pem/revoked")
+        renew(status=0)
