@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "common/base/one_line.h"
 
 /* The first and last line of the file. A missing last line shows that the file was truncated. */
 static const char head[] = "quorate-revocations 3\n", tail[] = "end\n";
@@ -189,5 +190,24 @@ enum q_err revocations_decode(const uint8_t *bytes, size_t size, struct revocati
         err = read_lines(text + strlen(head), text + size, out);
     if (err != Q_OK)
         revocations_fini(out);
+    return err;
+}
+
+enum q_err revocations_salvage(const char *text, struct revocations *revocations)
+{
+    enum q_err err = Q_OK;
+
+    /* A last line without its end is skipped. It may have been cut, and would then name another cluster. */
+    for (const char *end; err == Q_OK && (end = strpbrk(text, "\r\n")) != NULL; text = end + 1) {
+        char line[LINE_SIZE];
+        struct revocation one;
+
+        if (end - text >= LINE_SIZE - 1)
+            continue;
+        snprintf(line, sizeof(line), "%.*s", (int)(end - text), text);
+        memcpy(line + strlen(one_line_trim(line)), "\n", sizeof("\n"));
+        if (read_line(line, &one))
+            err = revocations_add(revocations, &one);
+    }
     return err;
 }

@@ -79,4 +79,10 @@ void revocations_encode(const struct revocations *revocations, struct q_buf *out
  */
 enum q_err revocations_decode(const uint8_t *bytes, size_t size, struct revocations *out);
 
+/*
+ * Adds the entries that can still be read in a damaged list, whatever its line ends and stray blanks. Fails
+ * like revocations_add().
+ */
+enum q_err revocations_salvage(const char *text, struct revocations *revocations);
+
 #endif

@@ -4,37 +4,29 @@
 #include <stdlib.h>
 
 #include "certs/logic/serial.h"
+#include "certs/store/directory.h"
 #include "certs/store/place.h"
 
-enum q_err revoked_read_file(const struct certs_directory *directory, const char *name,
-                             struct revocations *out, struct q_failure *why)
+enum q_err revoked_read_existing(const char *dir, struct revocations *out, struct q_failure *why)
 {
+    struct certs_directory directory;
     char path[CERTS_PATH_SIZE];
     struct q_buf bytes = {0};
-    enum q_err err = certs_directory_read(directory, name, &bytes, why);
+    enum q_err err = certs_directory_open(&directory, dir, CERTS_READ, NULL, why);
 
     *out = (struct revocations){0};
+    if (err == Q_OK)
+        err = certs_directory_read(&directory, CERTS_REVOKED, &bytes, why);
+    certs_directory_close(&directory);
     if (err == Q_OK) {
         err = revocations_decode(q_buf_bytes(&bytes), bytes.size, out);
         if (err != Q_OK)
             q_fail(why, err,
                    "The list of revoked certificates, %s, cannot be read: %s. Restore it from a backup. "
                    "Without one, remove it, repeat every quorate revoke, and then restart the arbiter.",
-                   certs_path(directory->path, name, path), q_err_text(err));
+                   certs_path(dir, CERTS_REVOKED, path), q_err_text(err));
     }
     q_buf_fini(&bytes);
-    return err;
-}
-
-enum q_err revoked_read_existing(const char *dir, struct revocations *out, struct q_failure *why)
-{
-    struct certs_directory directory;
-    enum q_err err = certs_directory_open(&directory, dir, CERTS_READ, NULL, why);
-
-    *out = (struct revocations){0};
-    if (err == Q_OK)
-        err = revoked_read_file(&directory, CERTS_REVOKED, out, why);
-    certs_directory_close(&directory);
     return err;
 }
 

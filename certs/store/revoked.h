@@ -8,7 +8,6 @@
 
 #include "certs/failure.h"
 #include "certs/logic/revocations.h"
-#include "certs/store/directory.h"
 #include "common/tls/peer_names.h"
 
 /*
@@ -19,10 +18,6 @@ enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failu
 
 /* Reads the list like revoked_read(), but returns Q_ERR_NOT_FOUND if the file or its directory is missing. */
 enum q_err revoked_read_existing(const char *dir, struct revocations *out, struct q_failure *why);
-
-/* Reads a list like revoked_read_existing(), from a file with any name. */
-enum q_err revoked_read_file(const struct certs_directory *directory, const char *name,
-                             struct revocations *out, struct q_failure *why);
 
 /* Returns whether the revocation covers the peer's certificate, under any of the certificate's names. */
 bool revoked_covers(const struct revocation *revocation, const struct tls_peer_names *peer);

@@ -13,7 +13,6 @@
 
 #include "certs/enrol/invitations.h"
 #include "certs/store/form.h"
-#include "certs/store/revoked.h"
 #include "common/base/array.h"
 #include "common/control/json.h"
 #include "common/os/file.h"
@@ -75,12 +74,18 @@ static bool has_kept_revocations(void)
 static enum q_err add_revocations(const struct certs_directory *directory, const char *name, void *list,
                                   struct q_failure *why)
 {
-    struct revocations more;
-    enum q_err err = revoked_read_file(directory, name, &more, why);
+    struct revocations more = {0};
+    struct q_buf text = {0};
+    enum q_err err = certs_directory_read(directory, name, &text, why);
 
     if (err == Q_OK)
+        err = revocations_decode(q_buf_bytes(&text), text.size, &more);
+    if (err == Q_OK)
         err = revocations_merge(list, &more);
+    else if (text.size > 0)
+        (void)revocations_salvage(kept_text("%.*s", (int)text.size, (const char *)q_buf_bytes(&text)), list);
     revocations_fini(&more);
+    q_buf_fini(&text);
     return err;
 }
 

@@ -44,7 +44,7 @@ bool swap_was_interrupted(void);
 
 /*
  * Adds this host's revocations to `list`, even if its store is damaged or a swap was interrupted. `form` is
- * that of the store in use. Returns false if a list cannot be read.
+ * that of the store in use. Returns false if a list is damaged or unreadable, so that entries may be missing.
  */
 bool swap_read_revocations(enum certs_form form, struct revocations *list);
 

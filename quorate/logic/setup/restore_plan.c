@@ -44,8 +44,8 @@ static void put_revocations(const struct restore_plan *plan, struct q_buf *out)
 {
     if (plan->has_unread_revocations)
         say(out, "",
-            "This host's list of revocations cannot be read, so a node that was revoked after the backup can "
-            "connect again.");
+            "This host's list of revocations is damaged. The entries that can be read stay in force, but a "
+            "node whose entry is lost may connect again.");
     else if (has_newer_revocation(plan))
         say(out, "",
             "Revocations that are newer than the backup stay in force. If a node was revoked by mistake, "
