@@ -13,8 +13,8 @@
 #include "probe/xml.h"
 
 /*
- * The names of DRBD's devices: /dev/drbd0, /dev/drbd_NAME, and udev's links below /dev/drbd/. The usual volume
- * group for DRBD's backing disks, /dev/drbdpool, is not one of them.
+ * The names of DRBD's devices: /dev/drbd0, /dev/drbd_NAME, and udev's links below /dev/drbd/. The usual
+ * volume group for DRBD's backing disks, /dev/drbdpool, is not one of them.
  */
 #define DRBD_PREFIX "/dev/drbd"
 #define DRBD_DEVICE DRBD_PREFIX "[0-9_/]*"

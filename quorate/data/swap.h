@@ -52,8 +52,8 @@ bool swap_read_revocations(enum certs_form form, struct revocations *list);
 enum q_err swap_stage(struct swap *swap, struct q_failure *why);
 
 /*
- * Puts the new files in place, and irreversibly deletes the records of ordinary grants. Fails with Q_ERR_BUSY if an
- * arbiter is running.
+ * Puts the new files in place, and irreversibly deletes the records of ordinary grants. Fails with Q_ERR_BUSY
+ * if an arbiter is running.
  */
 enum q_err swap_commit(struct swap *swap, struct q_failure *why);
 

@@ -103,8 +103,8 @@ bool target_parse(const char *url, struct target *target)
 }
 
 /*
- * Before version 8, Discord's API gives the pause in milliseconds, and the usual URL names no version. Our own
- * pauses, which grow from a second, suit either unit.
+ * Before version 8, Discord's API gives the pause in milliseconds, and the usual URL names no version. Our
+ * own pauses, which grow from a second, suit either unit.
  */
 bool target_trusts_retry_after(const struct target *target)
 {
