@@ -21,10 +21,12 @@ enum q_err revoked_read_existing(const char *dir, struct revocations *out, struc
     if (err == Q_OK) {
         err = revocations_decode(q_buf_bytes(&bytes), bytes.size, out);
         if (err != Q_OK)
-            q_fail(why, err,
-                   "The list of revoked certificates, %s, cannot be read: %s. Restore it from a backup. "
-                   "Without one, remove it, repeat every quorate revoke, and then restart the arbiter.",
-                   certs_path(dir, CERTS_REVOKED, path), q_err_text(err));
+            q_fail(
+                why, err,
+                "The list of revoked certificates, %s, cannot be read: %s. Restore it from a backup. "
+                "Without one, remove it, repeat every quorate revoke, and then restart the arbiter. A node "
+                "that has taken over a revoked name then needs a new invitation.",
+                certs_path(dir, CERTS_REVOKED, path), q_err_text(err));
     }
     q_buf_fini(&bytes);
     return err;

@@ -214,7 +214,7 @@ static void describe_failure(const struct etcd_client *client, const struct etcd
 
 static void finish(struct etcd_client *client, struct etcd_request *request, CURLcode result)
 {
-    json_t *answer = json_loadb((const char *)q_buf_bytes(&request->answer), request->answer.size, 0, NULL);
+    json_t *answer = q_json_parse(q_buf_bytes(&request->answer), request->answer.size, 0, NULL);
     etcd_answer_fn on_answer = request->on_answer;
     void *data = request->data;
     char error[ERROR_SIZE] = "";

@@ -46,7 +46,8 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
         remedy_branch(f, "Otherwise, if the migration has left the copy " MIGRATION_COPY ":");
         remedy_step(f, "Here, run `tar -xPf " MIGRATION_COPY "`.");
         remedy_step(f, "Here, run `systemctl restart corosync-qnetd`.");
-        remedy_step(f, "Repeat any later revocations, which the copy lacks.");
+        remedy_step(f, "Repeat any later revocations, which the copy lacks. A node that has taken over a "
+                       "revoked name then needs a new invitation.");
     }
     remedy_add(f, "A new CA would lock out every node: only as a last resort, run "
                   "`corosync-qnetd-certutil -i`, and then invite all nodes again.");

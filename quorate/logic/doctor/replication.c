@@ -2,6 +2,7 @@
 #include "quorate/logic/doctor/replication.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "common/base/text.h"
 #include "common/base/well_known.h"
@@ -64,6 +65,8 @@ struct words replication_describe_unchecked(const struct facts *facts)
     sources = words_chosen(&facts->core, is_source, "and");
     if (promotable.count > 0)
         SAY(line.text, "The replication of %s is not checked.", promotable.text);
+    else if (strcmp(facts->services.node_storage, "DRBD") == 0)
+        SAY(line.text, "The replication of DRBD is not checked.");
     else if (sources.count > 0)
         SAY(line.text, "To check the replication jobs of %s, run `pvesr status` there.", sources.text);
     return line;

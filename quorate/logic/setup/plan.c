@@ -501,7 +501,7 @@ static void add_stale_rule(const struct facts *after, enum conf_action action, c
         words_continue(rule, sizeof(rule),
                        "The price is that the node which stopped last has to start again. If it is dead, the "
                        "other one needs `quorate confirm-off`.");
-    if (waits && is_default && after->services.has_promotable)
+    if (waits && is_default && after->services.has_promotable && after->services.node_storage[0] == '\0')
         SAY(rule, " If the promotable resource holds no data, as with conntrackd, add `--stale-node=vote`.");
     else if (is_default && !stale_rule_is_wanted(after))
         SAY(rule,
