@@ -480,6 +480,12 @@ bool check_service_down(const struct facts *facts, struct finding *f)
             "%s %s: no node is available and allowed to take it, or something that it needs is down.",
             name.text, state);
         name_unavailable_nodes(facts, f);
+        if (issue->is_promoted && fields_find(facts->device.cause.line, "newer") != NULL)
+            remedy_add(
+                f,
+                "The resource agent may refuse to promote a copy that could be old: see \"If the other "
+                "node is dead\" in %s.",
+                words_guide(GUIDE_REPLICATED_DATA).text);
         remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_simulate -Ls"));
     }
     return true;

@@ -5,6 +5,8 @@ import re
 
 import pytest
 
+from build_info import SRC
+from lab import guides
 from lab.services import wait_says
 
 from . import orders
@@ -28,11 +30,14 @@ class Administrator:
         """Each host's latest answer."""
         self.heard = set()
 
+    def switch_on(self, i):
+        if not self.site.is_on(i):
+            self.site.boot(i)
+
     def _start(self, i, command):
         if i in self.dead:
             return
-        if not self.site.is_on(i):
-            self.site.boot(i)
+        self.switch_on(i)
         if command or not self.site.runs_corosync(i):
             self.site.run(i, command or f"systemctl start {UNITS}")
 
@@ -98,6 +103,17 @@ class Administrator:
         self.obey()
         return advice[match.end() :]
 
+    def help_agent(self):
+        """PAF does not promote a standby that had not connected yet when it stopped. The guide says what to do."""
+
+        def is_refused():
+            return any("If the other node is dead" in remedy for remedy in self.said[1].values())
+
+        self.wait_until("n1 is promoted, or says why not", lambda: self.site.is_promoted(1) or is_refused())
+        if is_refused():
+            guide = (SRC / guides.REPLICATED_DATA).read_text(encoding="utf-8")
+            self.site.run(1, re.search(r"For\s+PAF, run `([^`]*)`", guide)[1])
+
 
 def make_stale(lab, nodes, has_crashed):
     """The odd nodes leave, and n2 takes over. Then all lose power, and only the stale nodes boot. Returns the
@@ -127,7 +143,7 @@ def test_way_out__loses_no_write_and_ends_healthy(lab, nodes, has_crashed):
     advice = administrator.take_out_stale_nodes()
 
     for i in current:
-        site.boot(i)
+        administrator.switch_on(i)
         administrator.obey()
     advice = administrator.do(current, advice[advice.index("Switch n2") :], "systemctl start")
     administrator.advice(2, "must stay out until the services have fully started")
@@ -158,6 +174,7 @@ def test_dead_peer__service_returns_without_its_writes(lab, nodes, has_crashed, 
         administrator.stopped.clear()
         advice = administrator.do(stale, advice[advice.index("not start at all") :], "systemctl start")
         administrator.do(stale, administrator.confirm_off(advice), "systemctl start pacemaker")
+    administrator.help_agent()
     administrator.wait_until("n1 is the primary, and serves", lambda: site.is_promoted(1) and site.serves())
     administrator.advice(1, "Bring n2 back only after you have saved its data")
     administrator.advice(None, "may be newer")
