@@ -194,19 +194,14 @@ enum cluster_phase {
 struct cluster_grant {
     struct node_set nodes;  /* the members of the partition */
     struct node_set config; /* the configured nodes at the time of the grant; empty if unknown */
-    uint64_t ring_seq;      /* the number of the ring that got the latest ACK; 0 if unknown */
     uint64_t since_ms;      /* when these nodes got the vote, or when this arbiter learned of that */
     /*
      * No node outside `nodes` holds a grant. This is false if the winners did not have to wait for all other
      * grants to end, as with a majority, or if an extended lease has become known since.
      */
     bool is_exclusive;
-};
-
-/* Under lms, the ring that has lost the vote to a smaller one (incumbent.c). */
-struct cluster_former {
-    struct node_set nodes; /* empty if there is no such ring */
-    uint64_t ring_seq;     /* 0 if unknown */
+    /* The nodes are a refused minority that got the vote only because the holders went away (incumbent.c). */
+    bool is_inherited;
 };
 
 /* The current nodes that the vote had left out even before it went to its present holders (stale.c). */
@@ -333,7 +328,7 @@ struct cluster {
     char warning[VERDICT_REASON_SIZE];
 
     struct cluster_grant granted;
-    struct cluster_former former;
+    uint64_t refused_ring_seq; /* the highest number of a ring that was sent NACK (incumbent.c) */
     struct cluster_absences absences;
     struct cluster_handback handback;
     struct cluster_record record;

@@ -43,11 +43,6 @@ static bool has_last_holder(const struct view *view)
     return false;
 }
 
-static bool ranks_as_holder(const struct view_partition *partition)
-{
-    return partition->has_vote || partition->had_vote;
-}
-
 /*
  * Returns whether the vote must stay among the partitions that have it, because one of them works.
  *
@@ -64,7 +59,7 @@ static bool incumbent_keeps_vote(const struct view *view)
 
         if (partition->disputed || !node_set_overlap(&partition->members, view->config))
             continue;
-        if (ranks_as_holder(partition) && partition->works && partition->fail == 0)
+        if (partition->has_vote && partition->works && partition->fail == 0)
             return true;
     }
     return false;
@@ -96,7 +91,7 @@ int64_t ranking_key(const struct view *view, const struct view_partition *partit
             return 2;
         return view->recovering && partition->incumbent ? 1 : 0;
     case RANKING_INCUMBENT:
-        return ranks_as_holder(partition) && incumbent_keeps_vote(view) ? 1 : 0;
+        return partition->has_vote && incumbent_keeps_vote(view) ? 1 : 0;
     case RANKING_ARRIVAL:
         return partition->defers && has_last_holder(view) ? 0 : 1;
     case RANKING_SCORE:

@@ -37,10 +37,10 @@ struct view_partition {
     uint32_t highest_reporting;
     /* The partition shares a node with the partition that was last granted the vote. */
     bool incumbent;
-    /* The partition is the incumbent. If the arbiter knows of none, it has a current node (incumbent.c). */
+    /* The partition got the vote last, as far as the arbiter can tell, and is no heir (incumbent.c). */
     bool has_vote;
-    /* The partition's ring has lost the vote to a smaller one, and may take it back (incumbent.c). */
-    bool had_vote;
+    /* Other nodes got the vote last, but have only inherited it (incumbent.c). */
+    bool faces_heir;
     /* A node of the partition reaches the arbiter, and would be quorate with the vote (incumbent.c). */
     bool works;
     /* Another partition, whose ring is not older, lists some of the same nodes. */

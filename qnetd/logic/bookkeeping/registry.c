@@ -84,7 +84,6 @@ static void cluster_free(struct cluster *cluster)
     node_set_fini(&cluster->accounted);
     node_set_fini(&cluster->record.config);
     node_set_fini(&cluster->granted.nodes);
-    node_set_fini(&cluster->former.nodes);
     free(cluster->absences.entries);
     node_set_fini(&cluster->handback.current);
     node_set_fini(&cluster->handback.left);

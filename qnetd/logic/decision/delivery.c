@@ -98,7 +98,6 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
     message->u.vote.ring_id = member->reported.ring;
     explanation_add_verdict(cluster, member, message);
     extended_add_to(a, cluster, member, message);
-    incumbent_on_verdict(session->cluster, member);
     arrival_on_verdict(member, vote);
     member->vote.verdict = vote;
     member->vote.ring = member->reported.ring;
@@ -110,6 +109,8 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
     member->vote.sent_ms = a->now_ms;
     if (vote == WIRE_VOTE_ACK)
         member->grant.state = GRANT_HELD;
+    else
+        incumbent_on_refusal(session->cluster, member);
     emit_message(a, session, message);
     session_schedule(a, session);
 }
@@ -193,7 +194,6 @@ static void remember_grant(struct cluster *cluster, uint64_t now_ms)
 {
     node_set_copy(&cluster->granted.nodes, &cluster->winner);
     node_set_copy(&cluster->granted.config, &cluster->config);
-    cluster->granted.ring_seq = cluster->winner_ring.seq;
     cluster->granted.is_exclusive = cluster->verdict.rank == VERDICT_EXCLUSIVE;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (m->grant.state == GRANT_EXPIRING && m->grant.cast_until_ms <= now_ms)

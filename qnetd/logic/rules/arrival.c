@@ -100,8 +100,8 @@ void arrival_add_member(struct view_partition *partition, const struct cluster *
                         const struct member *member, uint64_t now_ms)
 {
     bool is_new = now_ms < member->new_until_ms;
-    /* The vote has moved on from a former ring. That ring may be about to merge with the holder's. */
-    bool has_claim = member->claim != WIRE_CLAIM_NONE && !partition->had_vote;
+    /* A claim is void against an heir. The returning ring may be about to merge with the heir's. */
+    bool has_claim = member->claim != WIRE_CLAIM_NONE && !partition->faces_heir;
     bool defers = (is_new && !has_claim) || is_silent(member, now_ms);
 
     if (partition->reporting == 0) {

@@ -19,7 +19,7 @@ void arrival_on_verdict(struct member *member, enum wire_vote vote);
 
 /*
  * Updates the partition's claim to the vote (`resumes`, `held` and `defers`). Call it for each reporting
- * member, after updating `had_vote` and before incrementing partition->reporting.
+ * member, after updating `faces_heir` and before incrementing partition->reporting.
  */
 void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,
                         const struct member *member, uint64_t now_ms);

@@ -8,11 +8,11 @@
  * its quorum. The arbiter learns that from the nodes' quorum lists. A partition that no longer works is not
  * refused for that reason. It only loses its advantage, and is ranked like the others.
  *
- * The rule could also protect the wrong side. n3 has a dead network port, and is refused. n1 and n2 then
- * restart their devices, or lose the arbiter for a moment. n3 gets the vote, and would keep it for good. So a
- * ring that has lost the vote to a smaller one still ranks as a holder, and the score decides between them.
- * That needs no timer: nodes that were only out of reach return in the same ring, and rebooted nodes do not.
- * Under "stale_node: wait" there is no such ring, because the side that has run last has the newer data.
+ * The rule could also protect the wrong side. n3 has a dead network port, and is refused. n1 and n2 then lose
+ * the arbiter for a moment, so n3 gets the vote, and may even fence them. It would keep the vote for good. So
+ * a minority that was refused, and got the vote in the same ring only because the holders went away, is an
+ * *heir*. An heir has no advantage until it gains or loses a node, and a larger partition wins on the score.
+ * Under "stale_node: wait" there are no heirs, because the side that has run last has the newer data.
  */
 #include "qnetd/logic/rules/incumbent.h"
 
@@ -33,28 +33,24 @@ void incumbent_expect_quorum(struct member *member, uint64_t now_ms)
 }
 
 /*
- * A member that has been silent for 2.25 heartbeat intervals has stopped casting the vote (lease.h). Normally
- * it has been disconnected by then. But if dead peer detection is off, a dead node's connection stays open,
- * and would keep the vote from the other nodes for ever.
- */
-static uint64_t alive_until_ms(const struct member *member)
-{
-    return member->heard_ms + lease_upstream_ms(member->heartbeat_ms);
-}
-
-/*
  * Returns until when a holder counts as working, unless it says more. The result may be in the past.
  *
  * A member that has been refused has given up the vote, even if no other partition has got it yet. Otherwise
  * the vote would return to it as soon as its reason for losing had been forgotten.
+ *
+ * A member that has been silent for 2.25 heartbeat intervals has stopped casting the vote (lease.h). Normally
+ * it has been disconnected by then. But if dead peer detection is off, a dead node's connection stays open,
+ * and would keep the vote from the other nodes for ever.
  */
 static uint64_t works_until_ms(const struct member *member)
 {
+    uint64_t alive_until_ms = member->heard_ms + lease_upstream_ms(member->heartbeat_ms);
+
     if (member_has_verdict(member, WIRE_VOTE_NACK))
         return 0;
     if (member_has_verdict(member, WIRE_VOTE_ACK) && member_lacks_quorum(member))
-        return MIN(alive_until_ms(member), member->vote.quorum_due_ms);
-    return alive_until_ms(member);
+        return MIN(alive_until_ms, member->vote.quorum_due_ms);
+    return alive_until_ms;
 }
 
 static bool works(const struct member *member, uint64_t now_ms)
@@ -62,56 +58,45 @@ static bool works(const struct member *member, uint64_t now_ms)
     return now_ms < works_until_ms(member);
 }
 
-/* ---- the ring that has lost the vote to a smaller one ---- */
+/* ---- an inherited vote ---- */
+
+/* Returns the nodes that got the vote last. After a reboot, only the record of current nodes knows them. */
+static const struct node_set *last_holders(const struct cluster *cluster)
+{
+    return cluster->granted.nodes.count > 0 ? &cluster->granted.nodes : &cluster->agreement.freshness.current;
+}
 
 /*
- * After a restart, the arbiter may know only the nodes of that ring. A device claims the vote only if its
- * present ring had it, so the claim can stand in for the ring's number.
+ * The arbiter forgets a member when it disconnects, so the cluster keeps the highest refused ring number
+ * instead. Ring numbers only grow: a ring with a higher number has not been refused.
  */
-static bool is_in_former_ring(const struct cluster *cluster, const struct member *member)
+void incumbent_on_refusal(struct cluster *cluster, const struct member *member)
 {
-    const struct cluster_former *former = &cluster->former;
-
-    if (cluster_refuses_stale(cluster) || !node_set_equal(&member->reported.membership, &former->nodes))
-        return false;
-    if (former->ring_seq == 0)
-        return member->claim != WIRE_CLAIM_NONE;
-    return member->reported.ring.seq == former->ring_seq;
+    cluster->refused_ring_seq = MAX(cluster->refused_ring_seq, member->reported.ring.seq);
 }
 
-void incumbent_on_verdict(struct cluster *cluster, const struct member *member)
-{
-    if (is_in_former_ring(cluster, member))
-        cluster->former.ring_seq = member->reported.ring.seq;
-}
-
+/* Refusals are not stored. But the rivals of the current nodes' ring formed with it, or before it. */
 void incumbent_on_restore(struct cluster *cluster)
 {
     const struct freshness *freshness = &cluster->agreement.freshness;
 
-    if (freshness->displaced.count > freshness->current.count)
-        node_set_copy(&cluster->former.nodes, &freshness->displaced);
+    cluster->refused_ring_seq = freshness->ring_seq;
+    cluster->granted.is_inherited = freshness->displaced.count > freshness->current.count;
 }
 
+/*
+ * A node that starts alone has not been refused, and must keep the vote against nodes that start later. The
+ * winners are compared with the node list and not with the holders, because those may have stopped in turn.
+ */
 void incumbent_on_grant(struct cluster *cluster)
 {
-    const struct freshness *freshness = &cluster->agreement.freshness;
-    /* After a reboot, only the record of current nodes says who had the vote. */
-    const struct node_set *holders =
-        cluster->granted.nodes.count > 0 ? &cluster->granted.nodes : &freshness->current;
-    bool stays = node_set_overlap(holders, &cluster->winner);
-    struct cluster_former *former = &cluster->former;
+    const struct node_set *holders = last_holders(cluster);
+    bool is_minority = 2 * cluster->winner.count < cluster->config.count;
+    bool was_refused = cluster->winner_ring.seq <= cluster->refused_ring_seq;
+    bool holders_are_gone = holders->count > 0 && !node_set_overlap(holders, &cluster->winner);
 
-    if (node_set_equal(holders, &cluster->winner))
-        return;
-    if (stays || node_set_overlap(&former->nodes, &cluster->winner))
-        node_set_fini(&former->nodes);
-    if (stays || holders->count <= cluster->winner.count)
-        return;
-    node_set_copy(&former->nodes, holders);
-    former->ring_seq = cluster->granted.ring_seq;
-    if (former->ring_seq == 0 && node_set_equal(holders, &freshness->current))
-        former->ring_seq = freshness->ring_seq;
+    if (!node_set_equal(holders, &cluster->winner))
+        cluster->granted.is_inherited = is_minority && was_refused && holders_are_gone;
 }
 
 /* ---- the view ---- */
@@ -120,23 +105,23 @@ void incumbent_on_grant(struct cluster *cluster)
  * After a reboot, the arbiter does not know who got the vote last, and goes by the record of current nodes.
  * Nodes without certificates have no record, so there it goes by their claims. Two nodes need none of this.
  * Neither side is larger, and the later criteria already prefer the node that ran last.
- *
- * The former ring has been refused, but that does not show that it cannot use the vote.
  */
 void incumbent_add_member(struct view_partition *partition, const struct cluster *cluster,
-                          const struct member *member, uint32_t node_count, uint64_t now_ms)
+                          const struct member *member, const struct node_set *config, uint64_t now_ms)
 {
-    bool is_former = is_in_former_ring(cluster, member);
+    const struct node_set *holders = last_holders(cluster);
+    bool has_heir = cluster->granted.is_inherited && holders->count > 0 && !cluster_refuses_stale(cluster);
 
-    if (cluster->granted.nodes.count > 0)
+    if (has_heir && node_set_equal(&partition->members, holders))
+        partition->has_vote = false;
+    else if (cluster->granted.nodes.count > 0)
         partition->has_vote = partition->incumbent;
     else if (member->tls_cert_verified)
-        partition->has_vote = node_count > 2 && !partition->stale;
-    else if (node_count > 2 && member->claim != WIRE_CLAIM_NONE)
+        partition->has_vote = config->count > 2 && !partition->stale;
+    else if (config->count > 2 && member->claim != WIRE_CLAIM_NONE)
         partition->has_vote = true;
-    partition->had_vote = partition->had_vote || is_former;
-    if (is_former ? now_ms < alive_until_ms(member) : works(member, now_ms))
-        partition->works = true;
+    partition->faces_heir = has_heir && !node_set_overlap(&partition->members, holders);
+    partition->works = partition->works || works(member, now_ms);
 }
 
 uint64_t incumbent_deadline_ms(const struct cluster *cluster, uint64_t now_ms)

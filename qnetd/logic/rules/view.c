@@ -52,7 +52,7 @@ static void add_report(struct view_storage *storage, const struct cluster *clust
         partition->stale = true;
     }
     partition->stale = partition->stale && stale_applies_to(cluster, member);
-    incumbent_add_member(partition, cluster, member, storage->config.count, now_ms);
+    incumbent_add_member(partition, cluster, member, &storage->config, now_ms);
     arrival_add_member(partition, cluster, member, now_ms);
     partition->promised = member->state.promised && partition->members.count == 1;
     partition->reporting++;

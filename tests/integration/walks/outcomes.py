@@ -69,49 +69,69 @@ def _larger_part(record, index):
     return len(look.casting) == scores[-1] and _side(look, look.casting) in parts
 
 
-def _former_ring(record, index):
-    """Under lms without "wait": the look at which a larger ring had the vote before its holder, if that ring lasts."""
-    look, before = record.looks[index], _last_vote(record, index)
+def _takeover(record, index):
+    """Under lms without "wait": if a minority had the vote last, and took it over from other nodes, the index of its
+    first look with the vote. Otherwise None."""
+    before = _last_vote(record, index)
     if record.plan.algorithm != "lms" or record.plan.stale_node == "wait" or not before:
         return None
-    holders = _side(before, before.casting)
-    for earlier in reversed(record.looks[:index]):
-        ring = _side(earlier, earlier.casting)
-        if ring and ring != holders:
-            lasts = all(ring in world.sides() for world in record.worlds_between(earlier.time, look.time))
-            return earlier if lasts and len(ring) > len(holders) and not ring & holders else None
+    holders, first = _side(before, before.casting), None
+    for i in reversed(range(index)):
+        side = _side(record.looks[i], record.looks[i].casting)
+        if side == holders:
+            first = i
+        elif side:
+            return first if 2 * len(holders) < record.plan.nodes and not side & holders else None
     return None
 
 
-def _forgets_at_reboot(record, start, end):
-    if record.plan.devices == "upstream" and any(ARBITER in world.off for world in record.worlds_between(start, end)):
-        return "upstream's device does not tell a rebooted arbiter that it had the vote"
-    return False
+def _is_heir(record, first):
+    """Whether the side with the vote at that look had been refused, and has kept its ring since."""
+    look, before = record.looks[first], _last_vote(record, first)
+    side = _side(look, look.casting)
+    lasts = all(side in world.sides() for world in record.worlds_between(before.time, look.time))
+    return lasts and bool(_heard(before, side))
 
 
-def _vote_returns(record, index):
-    """Under lms, a ring that has lost the vote to a smaller one gets it back."""
-    look, former = record.looks[index], _former_ring(record, index)
-    if not former:
-        return None
-    ring, before = _side(former, former.casting), _last_vote(record, index)
+def _larger_rivals(record, index):
+    """The sides with more connected nodes than the side that had the vote last, if that side has not changed."""
+    look, before = record.looks[index], _last_vote(record, index)
     holders = _side(before, before.casting)
-    if holders not in look.world.sides() or len(_heard(look, ring)) <= len(_heard(look, holders)):
+    if holders not in look.world.sides():
+        return []
+    return [side for side in look.world.sides() if len(_heard(look, side)) > len(_heard(look, holders))]
+
+
+def _reboots(record, start, end):
+    return any(ARBITER in world.off for world in record.worlds_between(start, end))
+
+
+def _heir_yields(record, index):
+    """Under lms, a refused minority that got the vote because the holders went away loses it to a larger side."""
+    look, first = record.looks[index], _takeover(record, index)
+    if first is None or not _is_heir(record, first) or not (rivals := _larger_rivals(record, index)):
         return None
-    return look.casting == _heard(look, ring) or _forgets_at_reboot(record, former.time, look.time)
+    if _side(look, look.casting) in rivals:
+        return True
+    return _reboots(record, _last_vote(record, first).time, look.time) and "a rebooted arbiter may not know the heir"
 
 
 def _holder_keeps_vote(record, index):
     """Under lms, the vote stays among the nodes that had it last, if one of them has kept running and has its line."""
     look, before = record.looks[index], _last_vote(record, index)
-    if record.plan.algorithm != "lms" or not before or ARBITER in look.world.off or _vote_returns(record, index):
+    if record.plan.algorithm != "lms" or not before or ARBITER in look.world.off or _heir_yields(record, index):
         return None
     worlds = record.worlds_between(before.time, look.time)
     if not any(
         all(node not in world.off and node not in world.lineless for world in worlds) for node in before.casting
     ):
         return None
-    return bool(look.casting & before.casting) or _forgets_at_reboot(record, before.time, look.time)
+    if look.casting & before.casting:
+        return True
+    if _takeover(record, index) is not None and _side(look, look.casting) in _larger_rivals(record, index):
+        return "the arbiter may take a minority for an heir, by its ring number or after a reboot"
+    is_forgotten = record.plan.devices == "upstream" and _reboots(record, before.time, look.time)
+    return is_forgotten and "upstream's device does not tell a rebooted arbiter that it had the vote"
 
 
 def _current_nodes(record, index):
@@ -140,7 +160,7 @@ RULES = {
     "progress": _progress,
     "larger_part": _larger_part,
     "holder": _holder_keeps_vote,
-    "vote_returns": _vote_returns,
+    "heir": _heir_yields,
     "current": _current_nodes,
     "stale": _stale_side_waits,
 }

@@ -8,8 +8,8 @@ import typing
 ARBITER = 0
 """The arbiter's host. All other hosts are node IDs."""
 _STEPS = 6
-_SEEDS_PER_RETURN = 12
-"""In one of so many walks, the vote has to return to a larger ring. Chance alone might leave that rule untried."""
+_SEEDS_PER_HEIR = 12
+"""In one of so many walks, an heir has to yield the vote. Chance alone might leave that rule untried."""
 
 
 def names(hosts):
@@ -118,6 +118,11 @@ def _majority_loses_line(nodes):
     return [[Act("split", (one,))], [Act("lose", tuple(others))], [Act("regain", tuple(others))]]
 
 
+def _majority_reboots(nodes):
+    one, *others = nodes
+    return [[Act("split", (one,))], [Act("crash", tuple(others))], [Act("start", tuple(others))]]
+
+
 def _opening(chance, nodes):
     """Returns the first steps of a walk: ordinary stories that pure chance would rarely tell."""
     one, *others = order = tuple(chance.sample(nodes, len(nodes)))
@@ -183,9 +188,10 @@ def draw(seed):
     plan = Plan(nodes, algorithm, devices, stale_node, chance.choice(("lowest", "lowest", "highest")), [])
     world = plan.first_world()
     opening = _opening(chance, list(world.lans))
-    if seed % _SEEDS_PER_RETURN == 0:
+    if seed % _SEEDS_PER_HEIR == 0:
         plan = plan._replace(algorithm="lms", stale_node="vote")
-        opening = _majority_loses_line(chance.sample(list(world.lans), nodes))
+        story = _majority_reboots if seed // _SEEDS_PER_HEIR % 2 else _majority_loses_line
+        opening = story(chance.sample(list(world.lans), nodes))
     while len(plan.steps) < _STEPS:
         plan.steps.append(opening.pop(0) if opening else _step(chance, world))
         for act in plan.steps[-1]:

@@ -194,10 +194,11 @@ def test_a_stale_side_waits_and_a_current_one_does_not():
     assert _findings(current, [{4}, (), ()], algorithm="lms", current=[4]) == ["progress"]
 
 
-def test_under_lms_the_vote_returns_to_the_larger_ring():
-    acts = [_SPLIT, Act("lose", (2, 3, 4)), Act("regain", (2, 3, 4))]
+@pytest.mark.parametrize("away, back", [("lose", "regain"), ("crash", "start")])
+def test_under_lms_an_heir_yields_to_the_majority(away, back):
+    acts = [_SPLIT, Act(away, (2, 3, 4)), Act(back, (2, 3, 4))]
     assert _findings(acts, [{2, 3, 4}, {1}, {2, 3, 4}], algorithm="lms") == []
-    assert _findings(acts, [{2, 3, 4}, {1}, {1}], algorithm="lms") == ["vote_returns"]
+    assert _findings(acts, [{2, 3, 4}, {1}, {1}], algorithm="lms") == ["heir"]
 
 
 def test_a_status_that_says_nothing_passes_no_check():

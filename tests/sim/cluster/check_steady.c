@@ -67,26 +67,20 @@ static bool ranks_higher(struct side one, struct side other)
 }
 
 /*
- * Returns whether the larger side that has lost the vote is back in the same ring, and must get it again. The
- * arbiter must remember that side, which is certain only within one run, and without etcd.
+ * Returns whether the side with the vote has only inherited it, and so must be ranked like any other. The
+ * arbiter must remember that, which is certain only with certificates, and without etcd.
  */
-static bool larger_side_is_back(const struct sim_cluster *cluster)
+static bool is_known_heir(const struct sim_cluster *cluster)
 {
     const struct cluster_grants *grants = &cluster->grants;
-    node_mask larger = grants->larger.nodes;
 
-    if (larger == 0 || cluster->world->several || !cluster->settings.tls ||
-        !grants->host->settings.client_cert_required || grants->host->life != grants->life) {
-        return false;
-    }
-    return wire_ring_id_equal(cluster->nodes[__builtin_ctz(larger)].ring, grants->larger.ring) &&
-           ranks_higher(side_of(cluster, larger, false), side_of(cluster, cluster->steady.nodes, false));
+    return grants->is_heir && !cluster->world->several && cluster->settings.tls &&
+           grants->host->settings.client_cert_required && grants->host->life == grants->life;
 }
 
 bool steady_keeps_vote(const struct sim_cluster *cluster, node_mask nodes)
 {
-    return is_lms(cluster) && cluster->steady.nodes == nodes && works(cluster) &&
-           !larger_side_is_back(cluster);
+    return is_lms(cluster) && cluster->steady.nodes == nodes && works(cluster) && !is_known_heir(cluster);
 }
 
 /* ---- the exceptions ---- */
@@ -143,11 +137,12 @@ static bool may_score_higher(const struct node *node, const struct node *loser)
                                                  side_of(node->cluster, loser->ledger.membership, false));
 }
 
-static bool may_take_back(const struct node *node, const struct node *loser)
+static bool may_be_heir(const struct node *node)
 {
-    return wire_ring_id_equal(node->cluster->grants.rings[node - node->cluster->nodes], node->ledger.ring) &&
-           mask_count(node->ledger.membership) > mask_count(loser->ledger.membership) &&
-           may_score_higher(node, loser);
+    const struct sim_cluster *cluster = node->cluster;
+
+    return is_lms(cluster) && !cluster->data.is_protected && cluster->grants.may_be_heir &&
+           2 * mask_count(node->ledger.membership) < cluster->node_count;
 }
 
 static bool lacks_keep_active(const struct node *node, const struct node *loser)
@@ -176,7 +171,7 @@ static enum sim_count find_exception(const struct node *loser, const struct wire
     if (any_node(loser, says_it_is_casting)) {
         return COUNT_MOVED_CASTING;
     }
-    if (is_lms(cluster) && !cluster->data.is_protected && any_node(loser, may_take_back)) {
+    if (may_be_heir(loser) && any_node(loser, may_score_higher)) {
         return COUNT_MOVED_BACK;
     }
     if (!is_lms(cluster) && any_node(loser, may_score_higher)) {
@@ -242,28 +237,42 @@ static void check_part(const struct node *loser)
                mask_text(cluster, loser->ledger.membership, text));
 }
 
-/* Notes an ACK, while cluster->steady is still the side that got the previous one. */
-static void note_grant(const struct conn *conn)
+/* Starts afresh if this verdict comes from another run of the arbiter than the previous one. */
+static void note_run(const struct conn *conn)
 {
-    struct sim_cluster *cluster = conn->node->cluster;
-    const struct ledger *ledger = &conn->node->ledger;
-    struct cluster_grants *grants = &cluster->grants;
-    node_mask before = cluster->steady.nodes;
+    struct cluster_grants *grants = &conn->node->cluster->grants;
 
-    for (node_mask rest = ledger->membership; rest != 0; rest &= rest - 1) {
-        grants->rings[__builtin_ctz(rest)] = ledger->ring;
-    }
-    if (before != ledger->membership) {
-        bool was_larger =
-            !(before & ledger->membership) && mask_count(before) > mask_count(ledger->membership);
-
-        grants->larger = was_larger ? cluster->steady : (struct cluster_steady){0};
-    }
     if (grants->host != conn->host || grants->life != conn->host->life) {
-        grants->larger.nodes = 0;
+        *grants = (struct cluster_grants){.host = conn->host, .life = conn->host->life, .may_be_heir = true};
     }
-    grants->host = conn->host;
-    grants->life = conn->host->life;
+}
+
+static void note_refusal(const struct node *node)
+{
+    struct cluster_grants *grants = &node->cluster->grants;
+
+    grants->refused[node - node->cluster->nodes] = node->ledger.ring;
+    if (grants->highest_refused_seq < node->ledger.ring.seq) {
+        grants->highest_refused_seq = node->ledger.ring.seq;
+    }
+}
+
+/* Notes an ACK, while cluster->steady is still the side that got the previous one. */
+static void note_grant(const struct node *node)
+{
+    struct sim_cluster *cluster = node->cluster;
+    const struct ledger *ledger = &node->ledger;
+    struct cluster_grants *grants = &cluster->grants;
+
+    if (grants->has_granted && cluster->steady.nodes != ledger->membership) {
+        bool holders_are_gone = !(cluster->steady.nodes & ledger->membership);
+        bool is_minority = 2 * mask_count(ledger->membership) < mask_count(ledger->config);
+        bool was_refused = wire_ring_id_equal(grants->refused[node - cluster->nodes], ledger->ring);
+
+        grants->is_heir = holders_are_gone && is_minority && was_refused;
+        grants->may_be_heir = holders_are_gone && ledger->ring.seq <= grants->highest_refused_seq;
+    }
+    grants->has_granted = true;
 }
 
 void steady_on_verdict(const struct conn *conn, const struct wire_message *message)
@@ -273,7 +282,9 @@ void steady_on_verdict(const struct conn *conn, const struct wire_message *messa
     struct cluster_steady *steady = &node->cluster->steady;
     bool is_same = steady->nodes == ledger->membership && wire_ring_id_equal(steady->ring, ledger->ring);
 
+    note_run(conn);
     if (message->u.vote.vote == WIRE_VOTE_NACK) {
+        note_refusal(node);
         if (is_same && works(node->cluster)) {
             check_steady(node, &message->u.vote);
         }
@@ -281,7 +292,7 @@ void steady_on_verdict(const struct conn *conn, const struct wire_message *messa
         steady->is_refused = steady->is_refused || is_same;
         return;
     }
-    note_grant(conn);
+    note_grant(node);
     if (!is_same || ledger->verdict != WIRE_VOTE_ACK) {
         *steady = (struct cluster_steady){ledger->membership, ledger->ring, node->world->now_ms, false};
     }

@@ -327,15 +327,20 @@ struct cluster_steady {
     bool is_refused;   /* one of its nodes has since been sent NACK for that ring */
 };
 
-/* What the arbiters have granted before (check_steady.h). */
+/* How the side with the vote has come by it (check_steady.h). */
 struct cluster_grants {
-    /* For each node, the ring of its latest ACK. */
-    struct wire_ring_id rings[SIM_NODES_MAX];
-    /* The side that has lost the vote to the present one, if it was larger. Otherwise it has no nodes. */
-    struct cluster_steady larger;
-    /* The run of the arbiter that sent the latest ACK. */
+    /* The run of the arbiter that sent the latest verdict. */
     const struct arbiter_host *host;
     uint64_t life;
+    /* That run has sent an ACK, and so knows who had the vote last. */
+    bool has_granted;
+    /* For each node, the ring of its latest NACK from that run. */
+    struct wire_ring_id refused[SIM_NODES_MAX];
+    uint64_t highest_refused_seq;
+    /* The side is a minority that was refused in its ring, and has the vote because the holders went away. */
+    bool is_heir;
+    /* The arbiter cannot rule that out, because it knows only the highest refused ring, or has restarted. */
+    bool may_be_heir;
 };
 
 struct node_disk {
@@ -628,7 +633,7 @@ enum sim_count {
     COUNT_MOVED_BARRED,   /* the side was refused as stale, excluded by an extended lease, or had promised */
     COUNT_MOVED_LAPSED,   /* its vote had run out, or was from an earlier arbiter */
     COUNT_MOVED_CASTING,  /* a rival was still casting a vote */
-    COUNT_MOVED_BACK,     /* lms: a larger rival had the vote in its present ring before */
+    COUNT_MOVED_BACK,     /* lms: the side has only inherited the vote, and a rival has the higher score */
     COUNT_MOVED_SCORE,    /* ffsplit: the rival half had better heuristics, or more nodes connected */
     COUNT_MOVED_KEEP_OFF, /* ffsplit: keep-active-partition was off */
 

@@ -69,10 +69,10 @@ model=incumbent.pml
 search 0 "under lms, a side that has the vote and works keeps it"
 search 1 "KEPT_IN_DISPUTE gives split brain" -DKEPT_IN_DISPUTE
 search 1 "KEPT_WITHOUT_WORKING blocks a larger side" -DKEPT_WITHOUT_WORKING
-for rule in SIZE_DECIDES RECORD_IGNORED REBOOTED_RING_COUNTS; do
+for rule in SIZE_DECIDES RECORD_IGNORED NEVER_REFUSED_INHERITS; do
     search 1 "$rule loses data" "-D$rule"
 done
-for rule in VOTE_INHERITED RING_NOT_REBUILT; do
+for rule in VOTE_INHERITED SMALLER_INHERITS HEIR_FORGOTTEN; do
     search 1 "$rule leaves the vote with the smaller side" "-D$rule"
 done
 

@@ -6,6 +6,9 @@
  * The nodes form one side or two. Nodes crash and return, sides lose the arbiter or stop working, the arbiter
  * reboots, and node 0 may be removed from the others' node list while it runs. Taken from SAFE-L: one side at
  * a time has the vote. Each check applies once the arbiter has decided on what it can see.
+ *
+ * Ring numbers are left out. The arbiter knows exactly which rings it has refused, and after a reboot it may
+ * take any ring that exists then for refused.
  */
 #define ALL 7
 #define SIZE(s) (((s) & 1) + ((s) >> 1 & 1) + ((s) >> 2 & 1))
@@ -15,14 +18,16 @@ bool reaches[2] = 1, works[2] = 1;
 bool removed;             /* the node list of nodes 1 and 2 lacks node 0 */
 
 byte granted = ALL;       /* arbiter, in memory: the side that got the vote last */
-byte former;              /* arbiter, in memory: the side that has lost the vote to a smaller one */
+bool inherited;           /* arbiter, in memory: that side is an heir */
+bool refused[2];          /* arbiter, in memory: it takes this side's present ring for refused */
 byte current = ALL;       /* arbiter, on disk: the current nodes */
-/* Whether the ring number that the arbiter has for each of those three is that of a side's present ring. */
-bool is_granted[2], is_former[2], is_current[2];
+byte displaced;           /* arbiter, on disk: the nodes that were current until stale ones took over */
 
 byte latest = ALL;        /* the truth: the nodes that ran last */
-bool has_held[2];         /* the truth: this very ring had the vote last */
-bool is_owed[2];          /* the truth: it has lost the vote to a smaller ring, and neither has changed since */
+bool was_told_no[2];      /* the truth: this run of the arbiter has refused this side's present ring */
+bool is_heir;             /* the truth: `latest` is a refused minority that took over from other nodes */
+bool is_guessed;          /* the truth: since a reboot, the arbiter has had to guess whether that is so */
+bool has_new_ring[2];     /* the truth: this ring has formed since the last reboot */
 
 #define SEEN(i) (side[i] && reaches[i])
 #define DISPUTE (removed && SEEN(0) && SEEN(1))
@@ -32,13 +37,11 @@ bool is_owed[2];          /* the truth: it has lost the vote to a smaller ring, 
 #define HOLDERS (granted -> granted : current)
 #endif
 #ifdef VOTE_INHERITED
-#define HAD(i) 0
-#elif defined(REBOOTED_RING_COUNTS)
-#define HAD(i) (side[i] == former)
+#define HEIR(i) 0
 #else
-#define HAD(i) (side[i] == former && is_former[i])
+#define HEIR(i) (inherited && side[i] == HOLDERS)
 #endif
-#define HAS(i) ((side[i] & HOLDERS) != 0 || HAD(i))
+#define HAS(i) ((side[i] & HOLDERS) != 0 && !HEIR(i))
 #ifdef KEPT_IN_DISPUTE
 #define KEEPS(i) (HAS(i) && !HAS(1 - i) && works[i])
 #elif defined(KEPT_WITHOUT_WORKING)
@@ -48,29 +51,48 @@ bool is_owed[2];          /* the truth: it has lost the vote to a smaller ring, 
 #else
 #define KEEPS(i) (HAS(i) && !HAS(1 - i) && works[i] && !DISPUTE)
 #endif
+/* Between sides of one size, the active partition wins. */
+#define RANKS(i) (2 * SIZE(side[i]) + ((side[i] & HOLDERS) != 0))
 
 byte w, s;
 
 /* Side i forms a new ring, perhaps of the same nodes after a reboot. */
 inline new_ring(i, nodes) {
-    is_owed[1 - (i)] = is_owed[1 - (i)] && side[i] == (nodes);
     side[i] = nodes;
-    is_granted[i] = 0; is_former[i] = 0; is_current[i] = 0; has_held[i] = 0; is_owed[i] = 0
+    refused[i] = 0; was_told_no[i] = 0; has_new_ring[i] = 1
 }
 
 /* incumbent_on_grant() */
-inline note_former() {
+inline note_heir() {
     if
     :: HOLDERS == side[w]
-    :: HOLDERS != side[w] && !(HOLDERS & side[w]) && SIZE(HOLDERS) > SIZE(side[w]) ->
-       former = HOLDERS; is_former[w] = 0;
-#ifdef RING_NOT_REBUILT
-       is_former[1 - w] = is_granted[1 - w]
+    :: else ->
+#ifdef NEVER_REFUSED_INHERITS
+       inherited = SIZE(side[w]) == 1 && !(HOLDERS & side[w])
+#elif defined(SMALLER_INHERITS)
+       inherited = SIZE(side[w]) < SIZE(HOLDERS) && refused[w] && !(HOLDERS & side[w])
 #else
-       is_former[1 - w] = (granted -> is_granted[1 - w] : is_current[1 - w])
+       inherited = SIZE(side[w]) == 1 && refused[w] && !(HOLDERS & side[w])
 #endif
-    :: else -> former = ((HOLDERS | former) & side[w] -> 0 : former)
     fi
+}
+
+/* incumbent_on_restore() */
+inline reboot() {
+    granted = 0; is_guessed = 1;
+#ifdef HEIR_FORGOTTEN
+    inherited = 0;
+#else
+    inherited = SIZE(displaced) > SIZE(current);
+#endif
+    for (w : 0 .. 1) {
+        if
+        :: refused[w] = 0
+        :: refused[w] = 1
+        fi;
+        was_told_no[w] = 0; has_new_ring[w] = 0
+    };
+    w = 0
 }
 
 active proctype cluster() {
@@ -84,34 +106,40 @@ active proctype cluster() {
     :: atomic { select (w : 0 .. 1); reaches[w] = !reaches[w]; w = 0 }
     :: atomic { select (w : 0 .. 1); works[w] = !works[w]; w = 0 }
     :: d_step { side[0] == 1 && side[1] == 6 -> removed = 1 }
-    :: d_step { granted -> current = granted;                               /* 10 s have passed */
-                is_current[0] = is_granted[0]; is_current[1] = is_granted[1] }
-    :: d_step { granted = 0; former = 0;                                    /* the arbiter reboots */
-                for (w : 0 .. 1) {
-                    is_granted[w] = 0; is_former[w] = 0; is_owed[w] = 0;
-                    has_held[w] = has_held[w] && is_current[w] && current == side[w]
-                }; w = 0 }
+    :: d_step { granted -> current = granted }                              /* 10 s have passed */
+    :: atomic { reboot() }
     :: atomic { SEEN(0) || SEEN(1) ->                                       /* the arbiter decides */
                 if
-                :: SEEN(0) && (!SEEN(1) || KEEPS(0) || (!KEEPS(1) && SIZE(side[0]) >= SIZE(side[1]))) -> w = 0
-                :: SEEN(1) && (!SEEN(0) || KEEPS(1) || (!KEEPS(0) && SIZE(side[1]) >= SIZE(side[0]))) -> w = 1
+                :: SEEN(0) && (!SEEN(1) || KEEPS(0) || (!KEEPS(1) && RANKS(0) >= RANKS(1))) -> w = 0
+                :: SEEN(1) && (!SEEN(0) || KEEPS(1) || (!KEEPS(0) && RANKS(1) >= RANKS(0))) -> w = 1
                 fi;
                 /* No split brain: nodes 1 and 2 are a whole ring by their list, and need no vote. */
                 assert(!(DISPUTE && w == 0));
-                /* No lost data: a working side that alone ran last loses only to a ring that has had the vote. */
+                /* No lost data: a working side that alone ran last loses only if it is an heir, or is taken for one. */
                 assert(!(SEEN(1 - w) && works[1 - w] && (side[1 - w] & latest) && !(side[w] & latest)) ||
-                       DISPUTE || (!granted && current != latest) || is_former[w]);
+                       DISPUTE || (!granted && current != latest) ||
+                       (side[1 - w] == latest && SIZE(side[w]) == 2 && (is_heir || is_guessed)));
                 /* No blocking: a side that cannot use the vote does not keep it from a larger one. */
                 assert(works[w] || !SEEN(1 - w) || SIZE(side[w]) >= SIZE(side[1 - w]));
-                /* No inheritance: a ring gets back the vote that it has lost to a smaller one. */
-                assert(!(SEEN(1 - w) && is_owed[1 - w]));
-                is_owed[1 - w] = is_owed[1 - w] || (has_held[1 - w] && SIZE(side[1 - w]) > SIZE(side[w]));
-                is_owed[w] = 0; has_held[w] = 1; has_held[1 - w] = 0;
-                note_former();
+                /* No inheritance: an heir loses against the majority. After a reboot, the record must show it. */
+                assert(!(is_heir && side[w] == latest && SEEN(1 - w) && SIZE(side[1 - w]) == 2) ||
+                       (is_guessed && (granted || SIZE(displaced) < 2)));
                 if
-                :: !(side[w] & current) -> current = side[w]; is_current[w] = 1; is_current[1 - w] = 0
-                :: else -> current = current | side[w]; is_current[0] = 0; is_current[1] = 0
+                :: side[w] != latest ->
+                   is_heir = SIZE(side[w]) == 1 && was_told_no[w] && !(side[w] & latest);
+                   is_guessed = (!granted && current != latest) ||
+                                (SIZE(side[w]) == 1 && !has_new_ring[w] && !was_told_no[w])
+                :: else
                 fi;
-                granted = side[w]; is_granted[w] = 1; is_granted[1 - w] = 0; latest = side[w]; w = 0 }
+                note_heir();
+                if
+                :: SEEN(1 - w) -> refused[1 - w] = 1; was_told_no[1 - w] = 1
+                :: else
+                fi;
+                if
+                :: !(side[w] & current) -> displaced = current; current = side[w]
+                :: else -> current = current | side[w]; displaced = (displaced & side[w] -> 0 : displaced)
+                fi;
+                granted = side[w]; latest = side[w]; w = 0 }
     od
 }

@@ -22,13 +22,17 @@ def _leave_n3_alone(cluster):
     cluster.wait_votes({3: "ACK"})
 
 
-def _boot_others_without_link_to_n3(cluster):
-    for i in (1, 2):
+def _boot_without_link_to_n3(cluster, ids):
+    for i in ids:
         cluster.lab.wires.plug_in(cluster.nodes[i].host.name)
     cluster.partition([1, 2], [3])
-    for i in (1, 2):
+    for i in ids:
         cluster.nodes[i].restart_watcher()
         cluster.nodes[i].start()
+
+
+def _boot_others_without_link_to_n3(cluster):
+    _boot_without_link_to_n3(cluster, [1, 2])
     _wait_refused_together(cluster, [1, 2])
 
 
@@ -177,12 +181,56 @@ def test_lms_all_lose_the_arbiter__majority_gets_the_vote_back(lab):
     _check_vote_returns(cluster)
 
 
-@pytest.mark.mixes(*ANY_NODES)
-def test_lms_all_links_return__holder_keeps_quorum_until_the_rings_merge(lab):
-    """The former holders reach the arbiter a moment before they reach n3."""
+def _let_n3_inherit(lab):
     cluster = _refuse_n3(lab)
     cluster.block_arbiter(1, 2)
     cluster.wait_quorate([3], not_quorate=[1, 2])
+    return cluster
+
+
+@pytest.mark.mixes(*ANY_NODES)
+def test_lms_switch_of_the_majority_fails__majority_gets_the_vote_back(lab):
+    """n1 and n2 lose the arbiter and each other, so they return as a new ring."""
+    cluster = _let_n3_inherit(lab)
+    cluster.partition([1], [2], [3])
+    for i in (1, 2):
+        watch = cluster.nodes[i].watch
+        wait_for(f"n{i} to be alone", lambda: watch.update().members == {i}, QUORATE_S)
+    cluster.partition([1, 2], [3])
+    cluster.heal_arbiter(1, 2)
+    _check_vote_returns(cluster)
+
+
+@pytest.mark.mixes(*ANY_NODES)
+@pytest.mark.parametrize("fenced", [[1], [1, 2]], ids=["one", "both"])
+def test_lms_majority_reboots__gets_the_vote_back(lab, fenced):
+    """While n3 has the vote, it fences the others, or one of them."""
+    cluster = _let_n3_inherit(lab)
+    for i in fenced:
+        cluster.nodes[i].power_off()
+    _boot_without_link_to_n3(cluster, fenced)
+    cluster.heal_arbiter(1, 2)
+    _check_vote_returns(cluster)
+
+
+@pytest.mark.mixes(*ANY_NODES)
+def test_lms_majority_is_shut_down_in_turn__gets_the_vote_back(lab):
+    """The last holder is a single node, like the heir."""
+    cluster = _refuse_n3(lab)
+    cluster.nodes[1].stop()
+    wait_for("n2 to be alone", lambda: cluster.nodes[2].watch.update().members == {2}, QUORATE_S)
+    cluster.wait_quorate([2], not_quorate=[3])
+    cluster.nodes[2].stop()
+    cluster.wait_quorate([3])
+    for i in (1, 2):
+        cluster.nodes[i].start()
+    _check_vote_returns(cluster)
+
+
+@pytest.mark.mixes(*ANY_NODES)
+def test_lms_all_links_return__holder_keeps_quorum_until_the_rings_merge(lab):
+    """n1 and n2 reach the arbiter a moment before they reach n3."""
+    cluster = _let_n3_inherit(lab)
     start = now_ns()
     cluster.heal_arbiter(1, 2)
     wait_for("n1 and n2 to connect", lambda: lab.the_arbiter.tool("-l").out.count("Node ID") == 3, QUORATE_S)
@@ -206,15 +254,23 @@ def test_lms_arbiter_line_goes_dark__stale_majority_gets_no_vote(lab):
     cluster.check_not_quorate_since([2, 3], start)
 
 
-def test_lms_majority_reboots__is_told_that_the_winner_is_stale(lab):
-    """Rebooted nodes are another ring, so n3 keeps the vote. The advice then moves it."""
-    cluster = _refuse_n3(lab)
+def test_lms_majority_returns_to_a_lone_starter__is_told_that_the_winner_is_stale(lab):
+    """n3 starts alone after the others have run without it. It was never refused, so it keeps the vote. The advice
+    then moves it."""
+    lab.arbiter()
+    cluster = lab.cluster(algorithm="lms", nodes=3)
+    cluster.nodes[3].stop()
+    cluster.wait_quorate([1, 2])
     cluster.hold("the majority", [1, 2], _LONGER_THAN_ARRIVAL_S)
     for i in (1, 2):
         cluster.nodes[i].stop()
+    cluster.partition([1, 2], [3])
+    cluster.nodes[3].start()
     cluster.wait_quorate([3])
     for i in (1, 2):
         cluster.nodes[i].start()
+    _wait_refused_together(cluster, [1, 2])
+    cluster.hold("the others are back", [3], _LONGER_THAN_ARRIVAL_S)
     for where in (cluster.nodes[1], lab.the_arbiter):
         wait_says(where, "n3 may be stale", "shut n3 down")
     cluster.nodes[3].stop()
