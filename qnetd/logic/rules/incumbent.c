@@ -103,8 +103,9 @@ void incumbent_on_grant(struct cluster *cluster)
 
 /*
  * After a reboot, the arbiter does not know who got the vote last, and goes by the record of current nodes.
- * Nodes without certificates have no record, so there it goes by their claims. Two nodes need none of this.
- * Neither side is larger, and the later criteria already prefer the node that ran last.
+ * That record says nothing unless it names a stale node: it may be missing, or have just begun anew with all
+ * nodes. The arbiter then goes by the devices' claims. Two nodes need none of this. Neither side is larger,
+ * and the later criteria already prefer the node that ran last.
  */
 void incumbent_add_member(struct view_partition *partition, const struct cluster *cluster,
                           const struct member *member, const struct node_set *config, uint64_t now_ms)
@@ -116,7 +117,7 @@ void incumbent_add_member(struct view_partition *partition, const struct cluster
         partition->has_vote = false;
     else if (cluster->granted.nodes.count > 0)
         partition->has_vote = partition->incumbent;
-    else if (member->tls_cert_verified)
+    else if (holders->count > 0 && !node_set_is_subset(config, holders))
         partition->has_vote = config->count > 2 && !partition->stale;
     else if (config->count > 2 && member->claim != WIRE_CLAIM_NONE)
         partition->has_vote = true;

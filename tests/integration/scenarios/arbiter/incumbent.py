@@ -108,6 +108,31 @@ def test_lms_arbiter_reboots_in_a_split__smaller_side_gets_the_vote_back(lab):
 
 
 @pytest.mark.mixes(*ANY_CORE)
+def test_lms_arbiter_loses_its_record__side_that_claims_the_vote_keeps_it(lab):
+    """n3 is off, and n4 ran last. The stale n1 and n2 are back, without their link to n4."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(algorithm="lms", nodes=4)
+    for i in (1, 2, 3):
+        cluster.nodes[i].stop()
+    cluster.hold("the last node", [4], _LONGER_THAN_ARRIVAL_S)
+    cluster.partition([1, 2], [3], [4])
+    for i in (1, 2):
+        cluster.nodes[i].start()
+    _wait_refused_together(cluster, [1, 2])
+    arbiter.power_off()
+    records = list(arbiter.host.path("lib", "corosync-qnetd").glob("agreement-*"))
+    assert records
+    for path in records:
+        path.unlink()
+    cluster.wait_quorate([], not_quorate=[1, 2, 4])
+    start = now_ns()
+    arbiter.boot()
+    cluster.wait_quorate([4], not_quorate=[1, 2])
+    cluster.hold("the arbiter is back", [4], _LONGER_THAN_ARRIVAL_S)
+    cluster.check_not_quorate_since([1, 2], start)
+
+
+@pytest.mark.mixes(*ANY_CORE)
 def test_lms_holder_waits_for_all__vote_moves_to_the_larger_side(lab):
     """n1 loses quorum while the arbiter is off. It gets the vote back, but wait_for_all keeps it from using it."""
     cluster = _let_losers_find_each_other(lab, wait_for_all=True)
