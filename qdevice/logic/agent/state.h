@@ -202,7 +202,7 @@ struct weight_part {
     bool has_measured;
     struct wire_weight now; /* the latest weight; unknown while the probe fails */
     struct wire_weight newest_known;
-    bool is_promoted;           /* the last successful probe saw a promoted resource */
+    bool is_promoted;           /* the last successful probe in this ring saw a promoted resource */
     uint64_t failing_since_ms;  /* when the weight last became unknown */
     struct wire_weight of_ring; /* the weight that every report of the present ring carries */
 };

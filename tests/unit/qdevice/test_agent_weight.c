@@ -121,6 +121,21 @@ TEST(promoted_flag_survives_a_failed_probe)
     agent_driver_fini(&d);
 }
 
+TEST(promoted_flag_is_withdrawn_before_a_new_ring_is_reported)
+{
+    begin(true);
+    measure_role(5, true);
+    assert_string_equal(agent_driver_nodelist(&d, "1", 12), "SEND SET_OPTION; SEND NODE_LIST 2; NO");
+    assert_false(d.state.promoted);
+    measure(UNKNOWN);
+    assert_false(d.state.promoted);
+    measure_role(5, true);
+    assert_true(d.state.promoted);
+    agent_driver_nodelist(&d, "1", 16); /* also if the previous ring has not finished synchronising */
+    assert_false(d.state.promoted);
+    agent_driver_fini(&d);
+}
+
 TEST(weight_is_not_sent_to_an_upstream_arbiter)
 {
     begin(false);

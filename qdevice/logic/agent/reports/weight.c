@@ -41,6 +41,18 @@ void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_prom
 }
 
 /*
+ * Withdraws the report of a promoted resource, which may be seconds old. When a whole cluster is stopped,
+ * Pacemaker stops everywhere before the first node leaves. If the arbiter still took this node for a primary
+ * when it grants the new ring, the other nodes would be stale although nothing was written without them
+ * (qnetd/logic/rules/stale.c). A new ring makes the probe run at once, so a real primary is reported again.
+ */
+static void forget_promotion(struct agent *a)
+{
+    a->weight.is_promoted = false;
+    request_state(a);
+}
+
+/*
  * If the probe has only just begun to fail, use its last known weight. A ring forms ring_change_ms after the
  * failure that caused it, and that same failure may have broken the probe.
  */
@@ -48,6 +60,7 @@ void weight_on_ring(struct agent *a)
 {
     struct weight_part *w = &a->weight;
 
+    forget_promotion(a);
     if (a->core.in_sync) /* one failure can cause several rings in a row; keep the first one's weight */
         return;
     w->of_ring = a->now_ms < w->failing_since_ms + a->config.timing.ring_change_ms ? w->newest_known : w->now;

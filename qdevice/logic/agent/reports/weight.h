@@ -10,7 +10,10 @@
 /* Takes a result of the services probe. */
 void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted);
 
-/* Chooses the weight to report with a new ring. Call it before in_sync is set for that ring. */
+/*
+ * Chooses the weight to report with a new ring, and tells the arbiter that no promoted resource has been seen
+ * in it yet. Call it before in_sync is set for that ring, and before the ring is reported.
+ */
 void weight_on_ring(struct agent *a);
 
 #endif

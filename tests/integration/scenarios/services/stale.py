@@ -17,6 +17,9 @@ from lab.wait import now_ns, wait_for
 WAIT = {"stale_node": "wait"}
 HANDBACK_S = 10
 """A winner without a primary that is shut down sooner makes nobody stale."""
+_PRIMARY = json.dumps(
+    {"weight": 7, "nodes": [{"id": 1, "name": "n1"}], "services": [{"name": "db", "node": "n1", "promoted": True}]}
+)
 
 
 def _wait_presence(node, field):
@@ -87,14 +90,65 @@ def test_stale_unless_all_stop__node_is_stale_only_if_its_peer_was_promoted(lab)
     cluster.wait_quorate([2])
     one.start()
     cluster.wait_all()
-    nodes, services = [{"id": 1, "name": "n1"}], [{"name": "db", "node": "n1", "promoted": True}]
-    set_probe(one, f"echo '{json.dumps({'weight': 7, 'nodes': nodes, 'services': services})}'")
+    set_probe(one, f"echo '{_PRIMARY}'")
     two.stop()
     wait_extended(one)
     wait_weight(one, 7)
     one.stop()
     two.start()
     wait_says(two, "n1 had quorum last")
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize(
+    "config",
+    [pytest.param({}, id="2"), pytest.param({"nodes": 4}, id="4"), pytest.param({"algorithm": "lms"}, id="lms")],
+)
+def test_stale_all_stop_at_once__replica_does_not_wait_for_the_stopped_primary(lab, config):
+    """The order of "pcs cluster stop --all": the services stop everywhere, and then the nodes, the primary last.
+
+    To force the timing, n1's probe answers once, and then hangs. So its last answer dates from before the stop."""
+    lab.arbiter()
+    cluster = lab.cluster(net=WAIT, **config)
+    nodes = list(cluster.nodes.values())
+    primaries, replicas = nodes[: len(nodes) // 2], nodes[len(nodes) // 2 :]
+    doctor.own_etc(nodes[0])
+    _wait_presence(nodes[0], "stale_node=wait")
+    set_probe(nodes[0], f"echo '{_PRIMARY}'")
+    wait_weight(nodes[0], 7)
+    set_probe(nodes[0], "exec sleep 600")
+    for node in replicas:
+        node.stop()
+    wait_extended(nodes[0])
+    for node in primaries:
+        node.stop()
+    for node in replicas:
+        node.start()
+    cluster.wait_quorate([node.id for node in replicas])
+
+
+@pytest.mark.parametrize("coordinator", [1, 2])
+def test_stale_primary_runs_on__replica_waits(lab, coordinator):
+    """The replica n1 is shut down, and the primary 3 s later. If n1 was Pacemaker's coordinator, n2 elects one."""
+    lab.arbiter()
+    cluster = lab.cluster(net=WAIT)
+    one, two = cluster.nodes.values()
+    manager = pacemaker.Pacemaker(cluster, 2, pacemaker.PROMOTABLE)
+    other = 3 - coordinator
+    if f"n{coordinator}" not in pacemaker.tool(one, "crmadmin", "--dc_lookup"):
+        manager.daemons[other].stop()
+        manager.daemons[other] = pacemaker.start(cluster.nodes[other])
+        manager.wait_settled(2)
+    _wait_presence(one, "stale_node=wait")
+    manager.daemons[1].stop()
+    one.stop()
+    wait_extended(two)
+    cluster.hold("the primary", [2], 3)
+    manager.daemons[2].stop()
+    two.stop()
+    one.start()
+    wait_says(one, "n2 had quorum last")
+    cluster.hold("a stale node", [], 6)
 
 
 def test_stale_setting__changes_without_a_loss_of_quorum(lab):
