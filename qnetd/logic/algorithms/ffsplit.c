@@ -59,4 +59,5 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict)
     reason_text(view, &reason, tie, sizeof(tie));
     snprintf(why, sizeof(why), "%u against %u, %s", view->config->count / 2, view->config->count / 2, tie);
     verdict_set(verdict, view, winner, VERDICT_EXCLUSIVE, reason_rule(view, &reason), why);
+    verdict->is_tie_by_id = ranking_is_by_id(reason.decided_by);
 }

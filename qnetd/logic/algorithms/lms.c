@@ -68,4 +68,5 @@ void lms_decide(const struct view *view, struct verdict *verdict)
     if (rule == RULE_SEVERAL && view->partition_count > 2)
         name_rival(&view->partitions[reason.rival], why, sizeof(why));
     verdict_set(verdict, view, winner, VERDICT_EXCLUSIVE, rule, why);
+    verdict->is_tie_by_id = ranking_is_by_id(reason.decided_by);
 }

@@ -114,6 +114,11 @@ int64_t ranking_key(const struct view *view, const struct view_partition *partit
     return 0;
 }
 
+bool ranking_is_by_id(enum ranking_criterion criterion)
+{
+    return criterion == RANKING_TIE_BREAKER || criterion == RANKING_LOWEST_NODE;
+}
+
 bool ranking_is_ahead(const struct view *view, const struct view_partition *a, const struct view_partition *b,
                       enum ranking_criterion criterion)
 {

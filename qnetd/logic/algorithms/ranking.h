@@ -61,6 +61,9 @@ bool ranking_is_ahead(const struct view *view, const struct view_partition *a, c
 enum ranking_criterion ranking_difference(const struct view *view, const struct view_partition *a,
                                           const struct view_partition *b, enum ranking_criterion criterion);
 
+/* Returns whether the criterion goes only by node IDs. */
+bool ranking_is_by_id(enum ranking_criterion criterion);
+
 /* Returns the node that the tie-breaker prefers. Under lms, that depends on the partition. */
 uint32_t ranking_preferred_node(const struct view *view, const struct view_partition *partition);
 

@@ -3,13 +3,21 @@
 
 #include <stdio.h>
 
+/* Returns whether the partition runs any service. An idle node has a weight of 1. */
+static bool runs_services(const struct view_partition *partition)
+{
+    return partition->weight > partition->reporting;
+}
+
 /*
  * Chooses the criterion to name as the reason for a win. Normally that is the first in which the partitions
  * differ, with three exceptions:
  *  - A rival counts as just arrived for only a few seconds, so a lasting reason is preferred.
  *  - Every winner becomes the incumbent. That is named only if the winner would otherwise lose.
  *  - The winner of a tie becomes the active partition, and its rival becomes stale. Those are results of the
- *    win, so the criterion that broke the tie is preferred.
+ *    win, so the criterion that broke the tie is preferred. But a rival that has just rebooted is stale, or
+ *    has no weight yet, and never had a tie with the winner. There, node IDs are named only if they were the
+ *    reason all along.
  */
 static enum ranking_criterion deciding_criterion(const struct view *view, const struct view_partition *winner,
                                                  const struct view_partition *rival)
@@ -24,6 +32,8 @@ static enum ranking_criterion deciding_criterion(const struct view *view, const 
     if (first == RANKING_NOT_REFUSED && lasting < RANKING_KEEP_ACTIVE)
         return first; /* the partitions also differ in score or size, so this was no tie */
     if (first != RANKING_KEEP_ACTIVE && first != RANKING_NOT_REFUSED && first != RANKING_NOT_STALE)
+        return first;
+    if (ranking_is_by_id(tie) && !view->was_tie_by_id && (rival->stale || runs_services(winner)))
         return first;
     return winner->incumbent && ranking_is_ahead(view, winner, rival, tie) ? tie : first;
 }
@@ -51,12 +61,6 @@ struct reason reason_find(const struct view *view, int winner, ranking_filter ma
         }
     }
     return reason;
-}
-
-/* Returns whether the partition runs any service. An idle node has a weight of 1. */
-static bool runs_services(const struct view_partition *partition)
-{
-    return partition->weight > partition->reporting;
 }
 
 void reason_text(const struct view *view, const struct reason *reason, char *text, size_t size)

@@ -127,6 +127,7 @@ void verdict_set(struct verdict *verdict, const struct view *view, int winner, e
 
     verdict->winner = winner;
     verdict->rank = winner == VERDICT_NOBODY ? VERDICT_NONE : rank;
+    verdict->is_tie_by_id = false;
     set_cause(verdict, view, rule);
     append(verdict, &used, wire_algorithm_name(view->algorithm));
     append(verdict, &used, ": ");

@@ -69,6 +69,7 @@ struct view {
     /* Some holders from before a restart have not returned yet, so their partition is preferred. */
     bool recovering;
     bool refuses_stale; /* "stale_node: wait" is in force */
+    bool was_tie_by_id; /* is_tie_by_id of the previous verdict; only for the reason (reason.c) */
     const struct view_partition *partitions;
     size_t partition_count;
 };
@@ -87,6 +88,7 @@ enum verdict_rank {
 struct verdict {
     int winner; /* index of the partition, or VERDICT_NOBODY */
     enum verdict_rank rank;
+    bool is_tie_by_id; /* the reason is that node IDs have broken a tie */
     /* The verdict as text: "ffsplit: 2 against 2, tie-breaker lowest=1: nodes 1,2 get the vote, ...". */
     char reason[VERDICT_REASON_SIZE];
     /* The verdict as fields, for programs: "rule=lowest_id nodes=4 winners=1,2 losers=3,4". */

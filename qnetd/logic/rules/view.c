@@ -263,6 +263,7 @@ enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t 
     storage->view.tie_breaker = cluster->tie_breaker;
     storage->view.keep_active_partition = true;
     storage->view.refuses_stale = cluster_refuses_stale(cluster);
+    storage->view.was_tie_by_id = cluster->verdict.is_tie_by_id;
     storage->view.partitions = storage->partitions;
     gather_config(storage, cluster);
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
