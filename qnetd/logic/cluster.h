@@ -200,8 +200,7 @@ struct cluster_grant {
      * grants to end, as with a majority, or if an extended lease has become known since.
      */
     bool is_exclusive;
-    /* The nodes are a refused minority that got the vote only because the holders went away (incumbent.c). */
-    bool is_inherited;
+    bool is_inherited; /* the partition is an heir (incumbent.c) */
 };
 
 /* The current nodes that the vote had left out even before it went to its present holders (stale.c). */

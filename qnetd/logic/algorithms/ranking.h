@@ -7,8 +7,7 @@
  *      (arrival.c); it held the vote before an outage, and not all former holders are back; it has no claim;
  *      an absent node's extended lease excludes it (extended.c).
  *   3. Under lms, it has the vote, if a partition that has the vote still works (incumbent.c). If that
- *      partition has split, the later criteria choose among its parts. A refused minority that has only
- *      inherited the vote does not count as having it.
+ *      partition has split, the later criteria choose among its parts. An heir does not count.
  *   4. It has not only just connected, if some partition held the vote last (arrival.c).
  *   5. Score: reporting nodes, plus those whose heuristics pass, minus those whose heuristics fail.
  *   6. The number of reporting nodes.

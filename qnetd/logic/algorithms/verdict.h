@@ -37,7 +37,7 @@ struct view_partition {
     uint32_t highest_reporting;
     /* The partition shares a node with the partition that was last granted the vote. */
     bool incumbent;
-    /* The partition got the vote last, as far as the arbiter can tell, and is no heir (incumbent.c). */
+    /* The partition is known to have got the vote last, and is no heir (incumbent.c). */
     bool has_vote;
     /* Other nodes got the vote last, but have only inherited it (incumbent.c). */
     bool faces_heir;
@@ -69,7 +69,7 @@ struct view {
     /* Some holders from before a restart have not returned yet, so their partition is preferred. */
     bool recovering;
     bool refuses_stale; /* "stale_node: wait" is in force */
-    bool was_tie_by_id; /* is_tie_by_id of the previous verdict; only for the reason (reason.c) */
+    bool was_tie_by_id; /* is_tie_by_id of the previous verdict (reason.c) */
     const struct view_partition *partitions;
     size_t partition_count;
 };

@@ -53,13 +53,6 @@ static uint64_t works_until_ms(const struct member *member)
     return alive_until_ms;
 }
 
-static bool works(const struct member *member, uint64_t now_ms)
-{
-    return now_ms < works_until_ms(member);
-}
-
-/* ---- an inherited vote ---- */
-
 /* Returns the nodes that got the vote last. After a reboot, only the record of current nodes knows them. */
 static const struct node_set *last_holders(const struct cluster *cluster)
 {
@@ -68,7 +61,7 @@ static const struct node_set *last_holders(const struct cluster *cluster)
 
 /*
  * The arbiter forgets a member when it disconnects, so the cluster keeps the highest refused ring number
- * instead. Ring numbers only grow: a ring with a higher number has not been refused.
+ * instead. A ring with a higher number has not been refused.
  */
 void incumbent_on_refusal(struct cluster *cluster, const struct member *member)
 {
@@ -99,13 +92,10 @@ void incumbent_on_grant(struct cluster *cluster)
         cluster->granted.is_inherited = is_minority && was_refused && holders_are_gone;
 }
 
-/* ---- the view ---- */
-
 /*
  * After a reboot, the arbiter does not know who got the vote last, and goes by the record of current nodes.
- * That record says nothing unless it names a stale node: it may be missing, or have just begun anew with all
- * nodes. The arbiter then goes by the devices' claims. Two nodes need none of this. Neither side is larger,
- * and the later criteria already prefer the node that ran last.
+ * If that names no stale node, as on an empty disk, it goes by the devices' claims. Two nodes need none of
+ * this. Neither side is larger, and the later criteria already prefer the node that ran last.
  */
 void incumbent_add_member(struct view_partition *partition, const struct cluster *cluster,
                           const struct member *member, const struct node_set *config, uint64_t now_ms)
@@ -122,7 +112,8 @@ void incumbent_add_member(struct view_partition *partition, const struct cluster
     else if (config->count > 2 && member->claim != WIRE_CLAIM_NONE)
         partition->has_vote = true;
     partition->faces_heir = has_heir && !node_set_overlap(&partition->members, holders);
-    partition->works = partition->works || works(member, now_ms);
+    if (now_ms < works_until_ms(member))
+        partition->works = true;
 }
 
 uint64_t incumbent_deadline_ms(const struct cluster *cluster, uint64_t now_ms)
@@ -132,7 +123,7 @@ uint64_t incumbent_deadline_ms(const struct cluster *cluster, uint64_t now_ms)
     if (!algorithm_table[cluster->algorithm].keeps_incumbent || !cluster->is_split)
         return ARBITER_NEVER;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (member_is_winner(cluster, m) && works(m, now_ms))
+        if (member_is_winner(cluster, m) && now_ms < works_until_ms(m))
             at_ms = MIN(at_ms, works_until_ms(m));
     return at_ms;
 }

@@ -14,16 +14,13 @@ void incumbent_expect_quorum(struct member *member, uint64_t now_ms);
 /* Notes that the member is sent NACK for its present ring. */
 void incumbent_on_refusal(struct cluster *cluster, const struct member *member);
 
-/* Estimates from the restored record which rings were refused, and whether the vote is inherited. */
+/* Estimates from the restored record who was refused, and who is an heir. */
 void incumbent_on_restore(struct cluster *cluster);
 
 /* Notes whether the winner only inherits the vote. Call it before cluster->granted changes. */
 void incumbent_on_grant(struct cluster *cluster);
 
-/*
- * Updates the partition's `has_vote`, `faces_heir` and `works`. Call it for each reporting member, after
- * updating `stale`. `config` is the set of configured nodes.
- */
+/* Updates `has_vote`, `faces_heir` and `works`. Call it for each reporting member, after updating `stale`. */
 void incumbent_add_member(struct view_partition *partition, const struct cluster *cluster,
                           const struct member *member, const struct node_set *config, uint64_t now_ms);
 
