@@ -107,7 +107,7 @@ def test_stale_unless_all_stop__node_is_stale_only_if_its_peer_was_promoted(lab)
 def test_stale_all_stop_at_once__replica_does_not_wait_for_the_stopped_primary(lab, config):
     """The order of "pcs cluster stop --all": the services stop everywhere, and then the nodes, the primary last.
 
-    To force the timing, n1's probe answers once, and then hangs. So its last answer dates from before the stop."""
+    To force the timing, n1's probe fails from then on. So its last answer dates from before the stop."""
     lab.arbiter()
     cluster = lab.cluster(net=WAIT, **config)
     nodes = list(cluster.nodes.values())
@@ -116,7 +116,8 @@ def test_stale_all_stop_at_once__replica_does_not_wait_for_the_stopped_primary(l
     _wait_presence(nodes[0], "stale_node=wait")
     set_probe(nodes[0], f"echo '{_PRIMARY}'")
     wait_weight(nodes[0], 7)
-    set_probe(nodes[0], "exec sleep 600")
+    set_probe(nodes[0], "exit 1")
+    wait_weight(nodes[0], None)
     for node in replicas:
         node.stop()
     wait_extended(nodes[0])
