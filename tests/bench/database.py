@@ -353,7 +353,7 @@ def broken_replication(database):
         check_refuses(database, 1, " write.")
         database.wait(20)
     if isinstance(database, Postgres):  # PAF's score turns negative after a minute, while that of Redis never changes
-        wait_says(database.nodes[2], "No. No node other than n2 is known", command="can-stop --replication-ok")
+        wait_says(database.nodes[2], "No. Pacemaker would promote db only on n2", command="can-stop --replication-ok")
     database.block_replication(False)
     reboot(database, 2)
 
