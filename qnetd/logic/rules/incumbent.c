@@ -103,14 +103,14 @@ void incumbent_add_member(struct view_partition *partition, const struct cluster
     const struct node_set *holders = last_holders(cluster);
     bool has_heir = cluster->granted.is_inherited && holders->count > 0 && !cluster_refuses_stale(cluster);
 
-    if (has_heir && node_set_equal(&partition->members, holders))
-        partition->has_vote = false;
-    else if (cluster->granted.nodes.count > 0)
+    if (cluster->granted.nodes.count > 0)
         partition->has_vote = partition->incumbent;
     else if (holders->count > 0 && !node_set_is_subset(config, holders))
         partition->has_vote = config->count > 2 && !partition->stale;
     else if (config->count > 2 && member->claim != WIRE_CLAIM_NONE)
         partition->has_vote = true;
+    if (has_heir && node_set_equal(&partition->members, holders))
+        partition->has_vote = false;
     partition->faces_heir = has_heir && !node_set_overlap(&partition->members, holders);
     if (now_ms < works_until_ms(member))
         partition->works = true;
