@@ -35,6 +35,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/http/snapshot.c \
 	quorate/logic/notify/alerts.c \
 	quorate/logic/notify/backlog.c \
+	quorate/logic/notify/escape.c \
 	quorate/logic/notify/notice.c \
 	quorate/logic/notify/target.c \
 	quorate/logic/outlook/outlook.c \
@@ -111,6 +112,7 @@ quorate_anywhere = \
 	quorate/gather/arbiter.c \
 	quorate/gather/boot.c \
 	quorate/gather/device.c \
+	quorate/gather/evidence.c \
 	quorate/gather/files.c \
 	quorate/gather/forecast.c \
 	quorate/gather/gather.c \
@@ -119,6 +121,7 @@ quorate_anywhere = \
 	quorate/gather/services.c \
 	quorate/gather/silenced.c \
 	quorate/gather/stores.c \
+	quorate/gather/unapplied.c \
 	quorate/job.c \
 	quorate/json.c \
 	quorate/main.c \

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <libgen.h>
-#include <limits.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,11 +20,11 @@
 #include "common/base/conf_reader.h"
 #include "common/base/env_file.h"
 #include "common/base/hash.h"
-#include "common/base/printable.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
 #include "common/os/kept_text.h"
 #include "common/os/script.h"
+#include "quorate/gather/evidence.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/words/words.h"
@@ -38,35 +37,6 @@
 #define KEY_SIZE_MIN 128
 #define TOTEM_PORT_DEFAULT 5405
 
-/* Records the evidence for a problem. It replaces any earlier evidence about the same subject. */
-static void add_finding(struct boot_finding *list, const char *subject, const char *evidence)
-{
-    struct boot_finding *at = list;
-
-    while (at < list + BOOT_SUBJECTS_MAX - 1 && at->evidence[0] != '\0' && strcmp(at->subject, subject) != 0)
-        at++;
-    *at = (struct boot_finding){0};
-    SAY(at->subject, "%s", subject);
-    SAY(at->evidence, "%s", evidence);
-}
-
-#define FOUND(problem, subject, ...) add_finding(boot->found[problem], subject, kept_text(__VA_ARGS__))
-
-/*
- * Returns a file's NUL-terminated content, valid until the next call, or NULL with errno. `size` may be NULL.
- */
-static char *read_file(const char *path, size_t *size)
-{
-    static struct q_buf bytes;
-
-    q_buf_reset(&bytes);
-    if (!file_read_path(path, &bytes))
-        return NULL;
-    if (size != NULL)
-        *size = bytes.size;
-    return (char *)bytes.data + bytes.start;
-}
-
 /* A note under /run about files that were found to be good. It is all zero if no note exists. */
 struct note {
     uint64_t digest;
@@ -75,7 +45,7 @@ struct note {
 
 static struct note recall(const char *name)
 {
-    char *text = read_file(kept_text(NOTES "/%s", name), NULL);
+    char *text = evidence_read(kept_text(NOTES "/%s", name), NULL);
     struct note note = {0};
 
     if (text != NULL) {
@@ -116,7 +86,7 @@ static int64_t scan_files(const char *pattern, uint64_t *digest)
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         size_t size;
-        const char *text = read_file(found.gl_pathv[i], &size);
+        const char *text = evidence_read(found.gl_pathv[i], &size);
 
         if (text == NULL || stat(found.gl_pathv[i], &st) != 0)
             continue;
@@ -145,13 +115,6 @@ static bool has_changed(const char *name, const char *pattern, int64_t loaded_ms
 
 /* ---- daemons and their units ---- */
 
-static const char *in_proc(const char *pid_file, const char *name)
-{
-    const char *pid = read_file(pid_file, NULL);
-
-    return kept_text("/proc/%d/%s", pid != NULL ? atoi(pid) : 0, name);
-}
-
 /*
  * Appends each word of `text`, unquoted and after a space. It skips options whose characters are all in
  * `harmless`, such as "-fd", because those affect only logging.
@@ -170,7 +133,7 @@ static void add_words(char *text, const char *harmless, char words[WORDS_SIZE])
 static const char *read_command_line(const char *pid_file, const char *harmless, char words[WORDS_SIZE])
 {
     size_t size = 0;
-    char *text = read_file(in_proc(pid_file, "cmdline"), &size);
+    char *text = evidence_read(evidence_in_proc(pid_file, "cmdline"), &size);
 
     if (text == NULL || size == 0)
         return NULL;
@@ -189,57 +152,18 @@ bool gather_device_has_own_store(void)
            (strstr(words, "net_nss_") != NULL || strstr(words, "net_tls_") != NULL);
 }
 
-/* The directories with the daemons' options. As in the units, the later one overrides the earlier. */
-static const char *const option_directories[] = {"/etc/sysconfig", "/etc/default"};
-
 /* Reads the daemon's configured options. */
 static void read_options(const char *unit, const char *variable, const char *harmless, char words[WORDS_SIZE])
 {
     char value[WORDS_SIZE] = "";
 
     for (size_t i = 0; i < ARRAY_COUNT(option_directories); i++) {
-        const char *text = read_file(kept_text("%s/%s", option_directories[i], unit), NULL);
+        const char *text = evidence_read(kept_text("%s/%s", option_directories[i], unit), NULL);
 
         if (text != NULL)
             env_file_get(text, variable, value, sizeof(value));
     }
     add_words(value, harmless, words);
-}
-
-/* Looks for a line that would set the options in a shell, but that systemd skips. */
-static void examine_skipped(struct boot_facts *boot, const char *unit, const char *variable)
-{
-    for (size_t i = 0; i < ARRAY_COUNT(option_directories); i++) {
-        const char *path = kept_text("%s/%s", option_directories[i], unit), *text = read_file(path, NULL);
-        char line[FACTS_TEXT_SIZE];
-
-        if (text == NULL || !env_file_find_skipped(text, variable, line, sizeof(line)))
-            continue;
-        printable_disarm(line, strlen(line), false);
-        FOUND(BOOT_SKIPPED_LINE, path, "%s has the line: %s", path, line);
-    }
-}
-
-/*
- * Checks whether the daemon's program was replaced while it ran. The kernel then marks the link to it as
- * deleted. The contents are compared too, because a package may have been reinstalled without a change.
- */
-static void examine_version(struct boot_facts *boot, const char *pid_file)
-{
-    static const char mark[] = " (deleted)";
-    const char *running = in_proc(pid_file, "exe");
-    char path[PATH_MAX] = "";
-    ssize_t length = readlink(running, path, sizeof(path) - 1) - (ssize_t)strlen(mark);
-    struct q_buf old = {0}, new = {0};
-
-    if (length <= 0 || strcmp(path + length, mark) != 0)
-        return;
-    path[length] = '\0';
-    if (file_read_path(running, &old) && file_read_path(path, &new) &&
-        (old.size != new.size || memcmp(q_buf_bytes(&old), q_buf_bytes(&new), old.size) != 0))
-        FOUND(BOOT_OLD_VERSION, path, "%s was replaced after the daemon had started", path);
-    q_buf_fini(&old);
-    q_buf_fini(&new);
 }
 
 bool gather_unit_overrides(const char *unit, const char *key)
@@ -249,7 +173,7 @@ bool gather_unit_overrides(const char *unit, const char *key)
 
     (void)glob(kept_text(OWN_UNITS, unit), GLOB_BRACE, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc && !does; i++) {
-        const char *text = read_file(found.gl_pathv[i], NULL);
+        const char *text = evidence_read(found.gl_pathv[i], NULL);
 
         does = text != NULL && text_has_setting(text, key, "");
     }
@@ -273,11 +197,8 @@ static void examine_daemon(const struct facts *facts, struct boot_facts *boot, c
         return;
     if (program[0] == '/' && access(program, X_OK) != 0)
         FOUND(BOOT_PROGRAM, program, "%s: %s", program, strerror(errno));
-    examine_version(boot, pid_file);
     if (!facts->device_unit.known)
         return;
-    if (!gather_unit_overrides(unit, "ExecStart")) /* that may be a shell, which reads the file itself */
-        examine_skipped(boot, unit, variable);
     read_options(unit, variable, harmless, written);
     is_overridden = gather_unit_overrides(unit, "ExecStart") || gather_unit_overrides(unit, "Environment");
     if (stat(kept_text(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
@@ -305,7 +226,7 @@ static bool report_syntax_error(struct boot_facts *boot)
     struct conf_reader reader;
     enum conf_event event;
     size_t size;
-    const char *text = read_file(COROSYNC_CONF, &size);
+    const char *text = evidence_read(COROSYNC_CONF, &size);
 
     if (text == NULL)
         return false;
@@ -328,7 +249,8 @@ static void test_file(const struct facts *facts, struct boot_facts *boot)
     if (scan_files(files, &digest) < facts->corosync_started * 1000 ||
         recall("corosync.tested").digest == digest)
         return;
-    status = programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, CAPTURE_SHOW_NOTHING);
+    status = programs_run((const char *[]){evidence_in_proc(CORE_PID_FILE, "exe"), "-t", NULL},
+                          CAPTURE_SHOW_NOTHING);
     if (status > 0 && !report_syntax_error(boot))
         FOUND(BOOT_FILE_INVALID, "", "corosync -t fails");
     else if (status == 0)
@@ -339,7 +261,7 @@ static void examine_file(const struct facts *facts, struct boot_facts *boot)
 {
     char value[CONF_VALUE_SIZE];
     size_t size;
-    const char *text = read_file(COROSYNC_CONF, &size);
+    const char *text = evidence_read(COROSYNC_CONF, &size);
 
     if (text == NULL) {
         FOUND(BOOT_FILE_INVALID, "", COROSYNC_CONF ": %s", strerror(errno));
@@ -416,7 +338,7 @@ static void examine_ports(const struct facts *facts, struct boot_facts *boot, co
             continue;
         port = port != 0 ? port : TOTEM_PORT_DEFAULT + link;
         for (int i = 0; i < 2 && !is_open; i++) {
-            const char *sockets = read_file(i == 0 ? "/proc/net/udp" : "/proc/net/udp6", NULL);
+            const char *sockets = evidence_read(i == 0 ? "/proc/net/udp" : "/proc/net/udp6", NULL);
 
             is_open = sockets != NULL && strstr(sockets, kept_text(":%04X ", (unsigned)port)) != NULL;
         }
@@ -526,16 +448,13 @@ void gather_boot(const struct facts *facts, struct examination_facts *found)
     struct boot_facts *boot = &found->boot;
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
 
+    gather_unapplied(facts, boot);
     if (facts->arbiter.state == SOURCE_ANSWERS) {
         examine_directory(boot, arbiter_path(ARBITER_PATH_DURABLE), true);
-        if (facts->arbiter.has_data_dir)
-            examine_version(boot, arbiter_path(ARBITER_PATH_LOCK));
-        else
+        if (!facts->arbiter.has_data_dir)
             examine_daemon(facts, boot, "corosync-qnetd", "COROSYNC_QNETD_OPTIONS",
                            arbiter_path(ARBITER_PATH_LOCK));
     }
-    if (facts->device_unit.known)
-        examine_skipped(boot, "quorate", "QUORATE_SERVE_OPTIONS");
     if (facts->core.state == SOURCE_ABSENT && facts_is_node(facts))
         (void)report_syntax_error(boot);
     if (facts->core.state != SOURCE_ANSWERS || geteuid() != 0)

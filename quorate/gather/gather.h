@@ -96,6 +96,8 @@ void gather_arbiter_history(struct facts *facts);
  */
 typedef void slow_gatherer(const struct facts *facts, struct examination_facts *found);
 slow_gatherer gather_stores, gather_boot, gather_route;
+/* Finds upgrades and options that have not taken effect. gather_boot() calls it, to save a process. */
+void gather_unapplied(const struct facts *facts, struct boot_facts *boot);
 
 /*
  * Renews the probe's forecast of which services could fail over. It does nothing below GATHER_HOST. At that

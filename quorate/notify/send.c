@@ -16,6 +16,7 @@
 #include "common/os/capture.h"
 #include "common/os/clock.h"
 #include "common/os/script.h"
+#include "quorate/logic/notify/escape.h"
 
 #define HTTP_TIMEOUT_S 15L
 #define HTTP_REQUEST_TIMEOUT 408
@@ -175,7 +176,7 @@ static enum q_err send_ntfy(const struct target *target, const struct notice *no
     static const char *const tags[] = {"", "information_source", "warning", "warning", "rotating_light"};
     char title[HEADER_SIZE] = "Title: ", priority[32] = "", tag[32] = "";
 
-    target_encode_header(target, letter->subject, title, sizeof(title));
+    escape_for_header(target, letter->subject, title, sizeof(title));
     SAY(priority, "Priority: %u", notice->priority + 1);
     SAY(tag, "Tags: %s", notice->is_good_news ? "white_check_mark" : tags[notice->priority]);
     return post(target, (const char *[]){"Content-Type: text/plain", title, priority, tag, NULL},
@@ -191,9 +192,9 @@ static void add_discord_members(json_t **json, const struct target *target, cons
 {
     char content[DISCORD_SIZE] = "**";
 
-    target_escape(target, letter->subject, content, sizeof(content));
+    escape_for_chat(target, letter->subject, content, sizeof(content));
     SAY(content, "**\n");
-    target_escape(target, letter->body, content, sizeof(content));
+    escape_for_chat(target, letter->body, content, sizeof(content));
     printable_disarm(content, strlen(content), true);
     q_json_set_text(json, "content", content);
     q_json_set(json, "allowed_mentions", json_pack("{s:[]}", "parse"));
@@ -205,9 +206,9 @@ static void add_text_member(json_t **json, const struct target *target, const st
 {
     char text[sizeof("&amp;") * sizeof(*letter)] = "";
 
-    target_escape(target, letter->subject, text, sizeof(text));
+    escape_for_chat(target, letter->subject, text, sizeof(text));
     SAY(text, "\n");
-    target_escape(target, letter->body, text, sizeof(text));
+    escape_for_chat(target, letter->body, text, sizeof(text));
     q_json_set_text(json, "text", text);
     if (target->kind == TARGET_SLACK)
         q_json_set_bool(json, "mrkdwn", false);
@@ -289,7 +290,7 @@ static enum q_err send_mail(const struct target *target, const struct letter *le
 {
     char mail[2 * PIPE_BUF] = "", subject[HEADER_SIZE] = "";
 
-    target_encode_header(target, letter->subject, subject, sizeof(subject));
+    escape_for_header(target, letter->subject, subject, sizeof(subject));
     SAY(mail,
         "To: %s\nSubject: %s\nAuto-Submitted: auto-generated\nMIME-Version: 1.0\n"
         "Content-Type: text/plain; charset=UTF-8\nContent-Transfer-Encoding: 8bit\n\n%s\n",

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Where notifications go: the URLs of `quorate notify`, how to name them without their secrets, and how to
- * keep each service from interpreting our text. Pure.
- */
+/* Where notifications go: the URLs of `quorate notify`, and how to name them without their secrets. Pure. */
 #ifndef QUORATE_QUORATE_TARGET_H
 #define QUORATE_QUORATE_TARGET_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 #define TARGET_URL_SIZE 2048
 
@@ -37,17 +33,5 @@ bool target_trusts_retry_after(const struct target *target);
  * Replaces with asterisks any part of the target's URL that the server's answer quotes, as it may be secret.
  */
 void target_redact(const struct target *target, char *answer);
-
-/*
- * Appends text for a chat to `out`, so that the chat shows it as it is. Names come from other hosts, and must
- * not become mentions, links or formatting.
- */
-void target_escape(const struct target *target, const char *text, char *out, size_t size);
-
-/*
- * Appends valid UTF-8 without control characters to `out`, as the value of a header of mail or ntfy. Where
- * the receiver needs it, that is written as the encoded words of RFC 2047.
- */
-void target_encode_header(const struct target *target, const char *text, char *out, size_t size);
 
 #endif
