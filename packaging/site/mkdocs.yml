@@ -60,6 +60,7 @@ nav:
   - Reference:
       - docs/reference/differences.md
       - docs/reference/upstream-texts.md
+      - docs/reference/untested.md
       - docs/reference/checks.md
       - docs/reference/json.md
       - docs/reference/metrics.md
