@@ -14,6 +14,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/doctor/checks_network.c \
 	quorate/logic/doctor/checks_node.c \
 	quorate/logic/doctor/checks_notify.c \
+	quorate/logic/doctor/checks_outages.c \
 	quorate/logic/doctor/checks_proxmox.c \
 	quorate/logic/doctor/checks_quorum.c \
 	quorate/logic/doctor/checks_services.c \

@@ -115,8 +115,9 @@ static const struct field fields[] = {
     FACT(core.ring.sent_again), FACT(core.ring.token_ms), FACT(core.ring.consensus_ms),
     FACT(core.ring.pause_ms), FACT(core.ring.tokens_lost),
 
-    NODE(name), NODE(votes), NODE(configured_votes), NODE(config_version), NODE(has_device), NODE(has_device_vote),
-    NODE(has_registered_device), LINK(known), LINK(up), LINK(is_one_way), LINK(down_count), LINK(mtu),
+    NODE(name), NODE(votes), NODE(configured_votes), NODE(config_version), NODE(has_device),
+    NODE(has_device_vote), NODE(has_registered_device),
+    LINK(known), LINK(up), LINK(is_one_way), LINK(down_count), LINK(mtu),
     NODE(left_without_device), NODE(is_unseen),
     LINK(latency_us), LINK(address),
 

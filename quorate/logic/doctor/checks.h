@@ -98,9 +98,11 @@ uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s);
 check_function check_change_unfinished, check_change, check_loopback_address, check_link_down, check_one_link,
     check_file_not_read, check_files_differ, check_not_encrypted, check_key_file, check_priority,
     check_memory_not_locked;
-/* outages.c */
+/* checks_outages.c */
 check_function check_service_down, check_service_pending, check_service_stopped, check_service_failing,
     check_node_unavailable, check_maintenance, check_cannot_fence, check_fence_device_failed;
+/* Returns whether the manager has failed to fence the node, so that the doctor advises switching it off. */
+bool node_is_unfenced(const struct facts *facts, const struct node_facts *node);
 /* Adds advice on how to tell Pacemaker that `node` is off, with a warning about the danger of doing so. */
 void say_how_to_fence(const char *node, struct finding *f);
 /* replication.c */

@@ -128,7 +128,7 @@ static bool say_trusted_ca_expiry(const struct facts *facts, struct finding *f)
     remedy_add(f,
                "If that date is right, run `corosync-qdevice-net-certutil --renew` here, which fetches the "
                "arbiter's present CAs. If this warning stays, begin or finish a CA rollover: see %s.",
-               words_guide("certificates").text);
+               words_guide("howto/certificates.md").text);
     return true;
 }
 

@@ -64,7 +64,7 @@ static void say_why_missing(const struct facts *facts, struct finding *f)
 
 /* ---- when it may come back ---- */
 
-/* Returns whether this node has quorum by force. A node that starts without reaching it may get quorum too. */
+/* Returns whether this node has quorum by force. A node that starts apart from it may get quorum too. */
 static bool quorum_is_forced(const struct facts *facts)
 {
     return facts_vote_is_forced(facts) || facts_count_nodes(&facts->core, facts_has_raised_votes) > 0;
@@ -143,7 +143,7 @@ static bool say_preconditions(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node;
 
-    if (outages_is_unfenced(facts, node))
+    if (node_is_unfenced(facts, node))
         remedy_add(f, "Bring %s back only after it has been fenced, or confirmed to be off.", node->name);
     if (fields_has_id(facts->device.cause.line, "newer", node->id))
         remedy_add(f, "Bring %s back only after you have saved its data, which may be newer.", node->name);

@@ -16,6 +16,15 @@
  */
 enum service_state outages_state(const struct facts *facts, const struct service_summary *service);
 
+/*
+ * Returns the state of the issue's service. Returns SERVICE_UNKNOWN if the issue does not keep the service
+ * from working.
+ */
+enum service_state outages_issue_state(const struct facts *facts, const struct service *issue);
+
+/* Returns for how long the service has been pending while the manager could have started it. */
+int64_t outages_pending_s(const struct facts *facts, const struct service *issue);
+
 /* Sets of states for outages_list(). */
 #define STATES(state) (1U << (state))
 #define STATES_UNSETTLED (STATES(SERVICE_PENDING) | STATES(SERVICE_UNPROVEN))
@@ -26,10 +35,7 @@ struct words outages_list(const struct facts *facts, unsigned states);
 /* Returns whether it is known where the services run, and none is SERVICE_PENDING or SERVICE_UNPROVEN. */
 bool outages_are_settled(const struct facts *facts);
 
-/* Returns whether the manager has failed to fence the node, so that the doctor advises switching it off. */
-bool outages_is_unfenced(const struct facts *facts, const struct node_facts *node);
-
-/* Returns whether each replicated service has a primary, which Pacemaker will keep when another node joins. */
+/* Returns whether each replicated service has a primary, which Pacemaker will keep when a node joins. */
 bool outages_have_primary(const struct facts *facts);
 
 #endif

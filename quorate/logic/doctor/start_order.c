@@ -301,7 +301,7 @@ bool start_order_suspects(const struct facts *facts, const struct node_facts *no
         !stale_is_node(facts, node->id) &&
         (stale_rule_is_in_force(facts) || fields_find(facts->device.presence, "current") != NULL);
 
-    /* A probe that merely fails is no reason to keep a node out, unless the data is known to be replicated. */
+    /* A probe that merely fails is no reason to keep a node out, unless data is known to be replicated. */
     bool may_promote =
         facts->services.has_promotable || (stale_may_have_promotable(facts) && stale_rule_is_in_force(facts));
 

@@ -40,7 +40,7 @@ struct words words_guide(const char *name)
 {
     struct words path = {0};
 
-    SAY(path.text, "%s/howto/%s.md", documents, name);
+    SAY(path.text, "%s/%s", documents, name);
     return path;
 }
 

@@ -118,9 +118,9 @@ void words_set_time_zone(int64_t (*offset_s)(int64_t time_s));
 /* Returns the ending of a plural, as in "1 vote" and "2 votes". */
 const char *words_plural(uint64_t count);
 
-#define GUIDE_REPLICATED_DATA "replicated-data"
+#define GUIDE_REPLICATED_DATA "howto/replicated-data.md"
 
-/* Returns the path at which a guide of docs/howto is installed. */
+/* Returns the path at which a guide is installed. `name` is its path below docs/. */
 struct words words_guide(const char *name);
 
 /* Sets the directory of the documents, so that a test's output does not depend on the build's prefix. */
