@@ -194,7 +194,7 @@ static void part(struct totem *m)
  * node's other traffic stopped together with its reports, the node is simply gone. It is then included only
  * if we already ignore it.
  */
-static survey_set unreachable(const struct totem *m)
+static survey_set deaf_nodes(const struct totem *m)
 {
     const struct survey *s = &m->survey;
     survey_set calling = 0;
@@ -210,8 +210,7 @@ static survey_set unreachable(const struct totem *m)
 void parting_on_tick(struct totem *m)
 {
     struct survey *s = &m->survey;
-    const survey_set others =
-        s->flags & TOTEM_ROW_INCOMPLETE ? 0 : (s->live & ~own_group(s)) | unreachable(m);
+    const survey_set others = s->flags & TOTEM_ROW_INCOMPLETE ? 0 : (s->live & ~own_group(s)) | deaf_nodes(m);
 
     s->stable_ticks = others == s->others ? s->stable_ticks + 1 : 0;
     s->deaf_ticks = others != 0 ? s->deaf_ticks + 1 : 0;

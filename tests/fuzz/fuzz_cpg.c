@@ -147,7 +147,7 @@ static void carry_out(struct run *run, const struct outbox_item *item)
     switch (item->type) {
     case OUTBOX_ANSWER:
         run->answers++;
-        /* fall through */
+        [[fallthrough]];
     case OUTBOX_EVENT:
         assert(is_there(run, item->conn));
         check_message(item, head);

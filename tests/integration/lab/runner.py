@@ -116,7 +116,7 @@ def certificates_path(scratch: pathlib.Path) -> pathlib.Path:
 def compile_c(source: str, target: pathlib.Path, *options: str) -> None:
     """Compile one file of this directory."""
     done = subprocess.run(
-        [os.environ.get("CC", "cc").split()[0], "-std=gnu17", "-O2", "-Wall", "-o", target, HERE / source, *options],
+        [os.environ.get("CC", "cc").split()[0], "-std=gnu2x", "-O2", "-Wall", "-o", target, HERE / source, *options],
         capture_output=True,
         text=True,
         check=False,

@@ -54,7 +54,7 @@ void unit_register(const char *name, CMUnitTestFunction run, struct unit_fixture
     {                                                                                                        \
         unit_register(#name, name, (struct unit_fixture){set_up, tear_down}, __LINE__);                      \
     }                                                                                                        \
-    static void name(void **state __attribute__((unused)))
+    static void name([[maybe_unused]] void **state)
 
 /* Skips the case, and says what the machine lacks. Use a plain skip() if it lacks only privileges. */
 #define skip_for_lack_of(what) (print_message("# this machine lacks %s\n", what), skip())
