@@ -22,11 +22,13 @@ static bool read_list(struct revocation_watch *watch)
     enum q_err err = revoked_read_existing(dir, &fresh, &why);
 
     if (err == Q_ERR_NOT_FOUND && watch->list.count > 0) {
-        condition_set(CONDITION_REVOCATIONS_UNREADABLE, LOG_ERR,
-                      "TLS: The list of revoked certificates, %s/" CERTS_REVOKED
-                      ", is missing. The previous list stays in force until there is a new one, or the "
-                      "arbiter restarts. Restore it from a backup, or repeat every quorate revoke",
-                      dir);
+        condition_set(
+            CONDITION_REVOCATIONS_UNREADABLE, LOG_ERR,
+            "TLS: The list of revoked certificates, %s/" CERTS_REVOKED
+            ", is missing. The previous list stays in force until there is a new one, or the "
+            "arbiter restarts. Restore it from a backup. Without one, wait until all nodes are online, "
+            "repeat every quorate revoke, and invite any node that has taken over a revoked name",
+            dir);
         return false;
     }
     if (err != Q_OK && err != Q_ERR_NOT_FOUND) {

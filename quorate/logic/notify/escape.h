@@ -2,8 +2,8 @@
 /*
  * Keeps each target of notifications from interpreting our text. Pure.
  *
- * The sender (quorate/notify/send.c) calls this for every title and message that it puts
- * into a chat's text or a header. The caller owns the buffer, and nothing is kept between calls.
+ * The sender (quorate/notify/send.c) calls this for every title and message that it puts into a chat's text
+ * or a header. The caller owns the buffer, and nothing is kept between calls.
  */
 #ifndef QUORATE_QUORATE_ESCAPE_H
 #define QUORATE_QUORATE_ESCAPE_H
