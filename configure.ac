@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Code has the version as PACKAGE_VERSION. CONTRIBUTING.md lists the other files that repeat it.
 AC_PREREQ([2.71])
-AC_INIT([quorate], [0.1.0])
+AC_INIT([quorate], [0.2.0])
 AC_CONFIG_SRCDIR([common/base/err.h])
 
 AC_CONFIG_AUX_DIR([build-aux])
@@ -136,7 +136,8 @@ AC_DEFUN([Q_TRY_LDFLAG], [
     LDFLAGS=$q_save_LDFLAGS
 ])
 
-Q_CFLAGS="-std=gnu17"
+# C23, by the name that GCC 12 and clang 14 know too. Debian 12 builds its packages, and those for ARM, with GCC 12.
+Q_CFLAGS="-std=gnu2x"
 Q_LDFLAGS=
 m4_foreach_w([q_flag], [-Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wswitch-enum
         -Wformat -Wformat-security -Wundef -Wvla -Wpointer-arith -Wwrite-strings -fno-common],

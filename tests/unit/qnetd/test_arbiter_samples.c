@@ -186,7 +186,7 @@ TEST(saved_decisions_load)
     struct decisions none = {.earlier = &file.earlier};
     const struct decision *first, *second;
 
-    decision_file_open(&file, SAMPLES "/next");
+    decision_file_open(&file, SAMPLES "/0.2.0");
     assert_int_equal(file.earlier.newest_seq, 2);
     first = decisions_first_earlier(&none);
     assert_int_equal(first->wall_ms, 1790000000000);
