@@ -154,9 +154,7 @@ static const struct side *break_tie(const struct sim_cluster *cluster, const str
  */
 static bool history_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
 {
-    /* An arbiter that has lost its records assumes an agreement, although no node may have stored one. */
-    bool has_agreement = cluster->nodes[__builtin_ctz(sides[0].reach)].disk.stored.agreement.id != 0 ||
-                         waits_records_are_in_doubt(cluster);
+    bool has_agreement = cluster->nodes[__builtin_ctz(sides[0].reach)].disk.stored.agreement.id != 0;
     node_mask reporting = 0;
 
     for (unsigned i = 0; i < count; i++) {

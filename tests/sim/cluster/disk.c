@@ -10,6 +10,7 @@
 #include "tests/sim/cluster/node.h"
 
 #define HANG_MS_MAX 40000
+#define PLANTED_AGREEMENT_ID UINT64_MAX
 
 void disk_roll_faults(struct world *world, struct disk_faults *faults)
 {
@@ -147,9 +148,49 @@ void disk_damage(struct arbiter_host *host)
     }
 }
 
+static bool has_planted_agreement(const struct sim_file *file)
+{
+    struct grant_record record;
+    bool is_planted;
+
+    grant_record_init(&record);
+    is_planted = file->size > 0 && grant_record_decode(&record, file->bytes, file->size) == Q_OK &&
+                 record.agreement.id == PLANTED_AGREEMENT_ID;
+    grant_record_fini(&record);
+    return is_planted;
+}
+
+static bool all_nodes_have_agreement(const struct sim_cluster *cluster)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        if ((cluster->config & (1u << i)) && cluster->nodes[i].disk.stored.agreement.id == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/*
+ * An arbiter records an agreement only after the nodes have stored it. So a host that had served a cluster
+ * before the run would have left an ID on the nodes' disks, and disk_fill_spare() plants none there. The
+ * planted record is therefore plausible only once the nodes have stored a later agreement. Before that, it
+ * would let the arbiter track the current nodes, while the rule LIVENESS sees no agreement on their disks.
+ */
+static void drop_implausible_spares(struct arbiter_host *host)
+{
+    for (unsigned i = 0; i < host->world->cluster_count; i++) {
+        const struct sim_cluster *cluster = &host->world->clusters[i];
+
+        if (has_planted_agreement(&host->spare[i]) && !all_nodes_have_agreement(cluster)) {
+            disk_clear_spare(host, cluster);
+        }
+    }
+}
+
 void disk_swap(struct arbiter_host *host)
 {
     NOTE(host->world, NULL, "the arbiter's other host takes over");
+    drop_implausible_spares(host);
     for (unsigned i = 0; i < SIM_CLUSTERS_MAX; i++) {
         struct sim_file file = host->durable[i];
 
@@ -173,10 +214,11 @@ void disk_clear_spare(struct arbiter_host *host, const struct sim_cluster *clust
 void disk_fill_spare(struct arbiter_host *host, const struct sim_cluster *cluster)
 {
     uint32_t ids[] = {cluster->nodes[0].id, cluster->nodes[1].id};
-    const struct grant_record record = {
-        .name = {(const uint8_t *)cluster->name, strlen(cluster->name)},
-        .agreement = {
-            .id = UINT64_MAX, .seconds = WITHOUT_ARBITER_DEFAULT_S, .lease_ms = 1000, .nodes = {ids, 2}}};
+    const struct grant_record record = {.name = {(const uint8_t *)cluster->name, strlen(cluster->name)},
+                                        .agreement = {.id = PLANTED_AGREEMENT_ID,
+                                                      .seconds = WITHOUT_ARBITER_DEFAULT_S,
+                                                      .lease_ms = 1000,
+                                                      .nodes = {ids, 2}}};
     struct q_buf *bytes = &host->world->encoded;
 
     q_buf_reset(bytes);
