@@ -68,18 +68,18 @@ def run_round(scratch, seed):
             (lab.scratch / "timeline").write_text(lab.report())
 
 
-def report(scratch, excuses, seed, job):
-    """Whether the round has passed. Adds its excuses to the counter."""
+def report(scratch, counts, seed, job):
+    """Whether the round has passed. Adds to the counts for `truth.too_common`."""
     changes = ["with Pacemaker"] if seed.startswith("day") else rounds.draw(seed)
     title = f"{seed} ({'; '.join(map(str, changes))}; {job.seconds:.0f} s)"
     try:
-        words, excused = job.result()
+        words, counted = job.result()
     except Failure as failure:
         say(f"not ok - {title} # {str(failure).splitlines()[0]}")
         (scratch / f"{seed}.failure").write_text(str(failure))
         return False
     say(f"ok - {title} # {words}")
-    excuses.update(excused)
+    counts.update(counted)
     shutil.rmtree(scratch / seed)
     return True
 
@@ -95,14 +95,14 @@ def main():
     site.copy_programs(scratch / "programs")
     isolate.call(lambda: runner.prepare(scratch), _ROUND_S)
     say(f"The logs of failed rounds are kept in {scratch}")
-    excuses = collections.Counter()
-    play, tell = functools.partial(run_round, scratch), functools.partial(report, scratch, excuses)
+    counts = collections.Counter()
+    play, tell = functools.partial(run_round, scratch), functools.partial(report, scratch, counts)
     outcomes, lab_s = runner.run_rounds(seeds_of(arguments), play, tell, arguments.jobs, _ROUND_S)
     failed = [seed for seed, has_passed in outcomes.items() if not has_passed]
     say(
         f"{len(outcomes)} rounds in {(time.monotonic() - start) / 60:.1f} minutes; {lab_s / 60:.1f} minutes of lab time"
     )
-    flaws = truth.too_common(excuses, len(outcomes))
+    flaws = truth.too_common(counts, len(outcomes))
     for flaw in flaws:
         say(f"not ok - {flaw}")
     if failed:

@@ -142,6 +142,10 @@ class Day:
         are_together = len(running) == 2 and not self._is_split()
         return frozenset((set() if are_together else running - connected) | (set() if connected else {"arbiter"}))
 
+    def has_shown(self, machine, fault):
+        """Returns whether the fault has shown itself, even if Pacemaker's failure-timeout has passed since."""
+        return admin.root(machine, f"/run/shown/{fault}").exists()
+
     def shown_faults(self, machine):
         """Returns the names of the faults that have shown themselves, and that Pacemaker will remember for a while."""
         return {

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Each rule of the judge catches a lie, and lets the truth pass."""
 
+import collections
 import math
+import types
 
 import pytest
 
@@ -174,5 +176,29 @@ def test_two_alerts_of_one_priority_for_one_step_are_a_flood():
 
 
 def test_an_excuse_must_be_rare():
-    assert truth.too_common({"rare": 2, "a fault that nothing has shown": 7}, days=14) == []
-    assert len(truth.too_common({"rare": 2, "common": 12}, days=18)) == 1
+    assert truth.too_common(collections.Counter(rare=7), days=18) == []
+    assert len(truth.too_common(collections.Counter(rare=2, common=8), days=18)) == 1
+
+
+def _count_days(tmp_path, shown):
+    """Counts days that have all planted one fault on both nodes. `shown` is {seed: the nodes on which it has shown}."""
+    (tmp_path / "web.start").write_text("is slow\n")
+    host = types.SimpleNamespace(path=lambda *_: tmp_path)
+    nodes = [types.SimpleNamespace(name=name, host=host) for name in ("n1", "n2")]
+    counts = collections.Counter()
+    for seed, names in shown.items():
+        day = types.SimpleNamespace(nodes=nodes, record=judge.Record(10))
+        day.has_shown = lambda machine, _, names=names: machine.name in names
+        counts.update(truth.count_faults(day, seed) | set(day.record.excuses))
+    return counts
+
+
+@pytest.mark.parametrize("planting", range(13))
+def test_hidden_faults_exceed_their_limit_in_the_gate_but_never_by_chance(tmp_path, planting):
+    """The gate has 6 fixed days and 12 random ones. Of the random days, `planting` plant a fault that stays hidden."""
+    hidden = {f"day{number}": [] for number in range(planting)}
+    fixed = ["day-of-a-slow-start", "day-of-a-crash-loop", "day-of-a-slow-crash-loop"]
+    assert truth.too_common(_count_days(tmp_path, hidden | dict.fromkeys(fixed, ["n1"])), days=18) == []
+    assert truth.too_common(_count_days(tmp_path, hidden | dict.fromkeys(fixed, [])), days=18) == [
+        f'"{truth.HIDDEN_FAULTS}" was excused on {planting + 3} days; the limit is {planting}'
+    ]

@@ -16,7 +16,9 @@ _EVENING_S = judge.CALM_S + 30
 _FAILOVER_S = 240
 """Enough for slow fencing, and for a slow stop, start and promotion."""
 _EXCUSED_DAYS_BY_CHANCE = 3
-_HIDDEN_FAULT = "a fault that nothing has shown"
+HIDDEN_FAULTS = "no planted fault has shown itself"
+RANDOM_FAULTS = "a random day has ended with a planted fault"
+"""This is counted along with the excuses, because it is the limit of HIDDEN_FAULTS."""
 
 
 def _play(day, chance):
@@ -112,6 +114,16 @@ def _draw_settings(seed):
     return chance.choice([5, 10, 10, 30, 60]), meta
 
 
+def count_faults(day, seed):
+    """Returns RANDOM_FAULTS if that applies. Makes the excuse HIDDEN_FAULTS if no planted fault has shown itself.
+
+    A fault is often planted on both nodes, and met on only one. Such a day has tested it, and needs no excuse."""
+    planted = [(node, path.name) for node in day.nodes for path in node.host.path("lib", "faults").iterdir()]
+    if planted and not any(day.has_shown(node, name) for node, name in planted):
+        day.record.excuses[HIDDEN_FAULTS] = 1
+    return {RANDOM_FAULTS} if planted and seed not in FIXED_DAYS else set()
+
+
 def _remove_hidden_faults(day):
     """A fault counts only if it has shown itself since the last cleanup. Both nodes use the same fence device.
 
@@ -121,7 +133,6 @@ def _remove_hidden_faults(day):
     for node in day.nodes:
         for path in node.host.path("lib", "faults").iterdir():
             if path.name not in shown[node] and not (path.stem == "fence" and has_fencing_failed):
-                day.record.excuses[_HIDDEN_FAULT] = 1
                 path.unlink()
 
 
@@ -147,7 +158,7 @@ def _take_at_its_word(day, chance):
 
 
 def run(lab, programs, seed):
-    """Raises `Failure`, or returns what has happened, in a few words, and which excuses were made."""
+    """Raises `Failure`, or returns what has happened, in a few words, and what `too_common` counts."""
     chance, (monitor_s, meta) = random.Random(seed), _draw_settings(seed)
     has_all_services = FIXED_DAYS.get(seed) is administration.run
     web_needs_db = chance.random() < 0.3 and not has_all_services
@@ -160,6 +171,7 @@ def run(lab, programs, seed):
         _play(day, chance)
     day.short_lived.clear()
     record, evening = day.record, day.now()
+    counted = count_faults(day, seed)
     _remove_hidden_faults(day)
     settings = " ".join(f"{name}={value}" for name, value in {"interval": monitor_s, **meta}.items())
     summary = "; ".join([settings, *(text for _, text in day.steps)])
@@ -188,19 +200,25 @@ def run(lab, programs, seed):
         host.check_no_crash()
     excused = "".join(f"; excused: {name}" for name in record.excuses.elements())
     words = f"{summary}; {len(record.messages)} messages; {len(record.claims)} claims; tested: {tested}{excused}"
-    return words, set(record.excuses)
+    return words, counted | set(record.excuses)
 
 
-def _excuse_limit(name, days):
-    """About every second day plants a fault in an action that then never runs, and which nobody can know of."""
-    share = 2 / 3 if name == _HIDDEN_FAULT else 1 / 4
-    return _EXCUSED_DAYS_BY_CHANCE + int(days * share)
+def _excuse_limit(name, counts, days):
+    """The seed decides whether a random day plants a fault, and whether the broken action then runs. About every second
+    day plants one, so no fixed share of a few days is both safe from chance and within reach.
+
+    Instead, each random day that has planted a fault may be excused for it. The three fixed days that plant one make
+    the broken action run, and add nothing to the limit. So chance cannot exceed the limit, but a soak
+    in which no fault shows itself always does.
+    """
+    return counts[RANDOM_FAULTS] if name == HIDDEN_FAULTS else _EXCUSED_DAYS_BY_CHANCE + days // 4
 
 
-def too_common(excuses, days):
-    """Names the excuses that were made on too many of the days. `excuses` counts the days for each."""
+def too_common(counts, days):
+    """Names the excuses that were made on too many of the days. `counts` has the days for each, from `run`."""
+    limits = {name: _excuse_limit(name, counts, days) for name in counts if name != RANDOM_FAULTS}
     return [
-        f'"{name}" was excused on {count} days; the limit is {_excuse_limit(name, days)}'
-        for name, count in excuses.items()
-        if count > _excuse_limit(name, days)
+        f'"{name}" was excused on {counts[name]} days; the limit is {limit}'
+        for name, limit in limits.items()
+        if counts[name] > limit
     ]
