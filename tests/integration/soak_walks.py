@@ -58,7 +58,7 @@ def report(scratch, totals, seed, job):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--walks", type=int, default=60, help="how many (default %(default)s)")
+    parser.add_argument("--walks", type=int, default=60, help="how many random ones (default %(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="the first one (default: random)")
     parser.add_argument("--rounds", nargs="+", metavar="SEED", help="run exactly these")
     parser.add_argument("--jobs", type=int, default=16, help="labs at a time (default %(default)s)")
@@ -71,13 +71,14 @@ def main():
     scratch = runner.make_scratch()
     isolate.call(lambda: runner.prepare(scratch), _WALK_S)
     say(f"The logs of failed walks are kept in {scratch}")
-    seeds = dict.fromkeys(arguments.rounds or map(str, range(arguments.seed, arguments.seed + arguments.walks)))
+    numbers = [*plan.FIXED_WALKS.values(), *range(arguments.seed, arguments.seed + arguments.walks)]
+    seeds = dict.fromkeys(arguments.rounds or map(str, numbers))
     play_one, report_one = functools.partial(play, scratch), functools.partial(report, scratch, totals)
     outcomes, _ = runner.run_rounds(iter(seeds), play_one, report_one, arguments.jobs, _WALK_S)
     for what, count in sorted(totals.items()):
         say(f"{count:6} {what}")
     failed = [seed for seed, has_passed in outcomes.items() if not has_passed]
-    flaws = judge.review(totals, len(outcomes))
+    flaws = judge.review(totals, [int(seed) for seed in outcomes])
     for flaw in flaws:
         say(f"not ok - {flaw}")
     if failed:

@@ -11,7 +11,7 @@ import dataclasses
 import typing
 
 from . import outcomes
-from .plan import ARBITER, Plan, World, names
+from .plan import ARBITER, FIXED_WALKS, Plan, World, names
 
 _HELD_BACK_S = 10
 """A message may tell of what was so this much earlier."""
@@ -280,10 +280,11 @@ def judge(record):
     return list(dict.fromkeys(wrong)), counts
 
 
-def review(counts, walks):
-    """Returns what is wrong with a soak of this many walks, whose `counts` come from `judge`."""
-    demanded = [*_RULES, *outcomes.RULES] if walks >= FULL_SOAK else _IN_EVERY_WALK
-    limit = _EXCUSES_BY_CHANCE + walks // _WALKS_PER_EXCUSE
+def review(counts, seeds):
+    """Returns what is wrong with a soak of the walks with these seeds, whose `counts` come from `judge`."""
+    certain = [*_IN_EVERY_WALK, *(kind for kind, seed in FIXED_WALKS.items() if seed in seeds)]
+    demanded = [*_RULES, *outcomes.RULES] if len(seeds) >= FULL_SOAK else certain
+    limit = _EXCUSES_BY_CHANCE + len(seeds) // _WALKS_PER_EXCUSE
     wrong = [f'the rule "{kind}" has never applied' for kind in demanded if not counts[kind]]
     excuses = {what: count for what, count in counts.items() if what.startswith("excused")}
     return wrong + [f"{count} times {what}; the limit is {limit}" for what, count in excuses.items() if count > limit]

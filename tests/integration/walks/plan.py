@@ -10,6 +10,8 @@ ARBITER = 0
 _STEPS = 6
 _SEEDS_PER_HEIR = 12
 """In one of so many walks, an heir has to yield the vote. Chance alone might leave that rule untried."""
+FIXED_WALKS = {"heir": 24, "stale": 153}
+"""{rule: the seed of a walk in which it must apply}. Every soak begins with these walks, however short it is."""
 
 
 def names(hosts):

@@ -207,10 +207,32 @@ def test_a_status_that_says_nothing_passes_no_check():
 
 def test_a_soak_fails_if_a_rule_never_applies_or_an_excuse_is_common():
     counts = collections.Counter(["one_side", "progress", "quorum", "connected", "has_vote", "reason"])
-    assert judge.review(counts, 1) == []
-    assert 'the rule "undecided" has never applied' in judge.review(counts, judge.FULL_SOAK)
-    assert len(judge.review(counts - collections.Counter(["quorum"]), 1)) == 1
-    assert len(judge.review(counts + collections.Counter({"excused: for ever": 100}), 1)) == 1
+    assert judge.review(counts, [1]) == []
+    assert 'the rule "undecided" has never applied' in judge.review(counts, range(judge.FULL_SOAK))
+    assert len(judge.review(counts - collections.Counter(["quorum"]), [1])) == 1
+    assert len(judge.review(counts + collections.Counter({"excused: for ever": 100}), [1])) == 1
+
+
+@pytest.mark.parametrize("kind", ["heir", "stale"])
+def test_a_short_soak_fails_if_the_rule_of_a_fixed_walk_never_applies(kind):
+    counts = collections.Counter(["one_side", "progress", "quorum", "connected", "has_vote", "reason", "heir", "stale"])
+    seeds = [*plan.FIXED_WALKS.values(), *range(1000, 1012)]
+    assert judge.review(counts, seeds) == []
+    assert judge.review(counts - collections.Counter([kind]), seeds) == [f'the rule "{kind}" has never applied']
+
+
+@pytest.mark.parametrize(
+    "kind, stale_node, opening",
+    [
+        ("heir", "vote", ["split n3", "lose n1,n2", "regain n1,n2"]),
+        ("stale", "wait", ["split n3", "stop n2", "1 s later stop n1"]),
+    ],
+)
+def test_a_fixed_walk_still_leads_to_its_rule(kind, stale_node, opening):
+    """A change to `plan.draw` gives the seeds other walks. Then choose new seeds."""
+    walk = plan.draw(plan.FIXED_WALKS[kind])
+    assert (walk.nodes, walk.algorithm, walk.stale_node) == (3, "lms", stale_node)
+    assert [str(act) for step in walk.steps for act in step][: len(opening)] == opening
 
 
 @pytest.mark.parametrize(
