@@ -153,7 +153,7 @@ def test_confirm_off_by_hand__printed_steps_give_quorum_and_take_it_back(lab):
     give, *take_back = re.findall(r"(?m)^ *(corosync-quorumtool .*)$", steps)
     last.host.run(f"/usr/sbin/{give}".split(), ok=True)
     cluster.wait_quorate([1])
-    advice = " ".join(quorate(last, "doctor", status=None).out.split())
+    advice = " ".join(quorate(last, "doctor").out.split())
     assert all(step in advice for step in take_back) and "do not reload" in advice, advice
     start = now_ns()
     for count, node in enumerate(others[:2], 2):

@@ -287,7 +287,7 @@ def test_data_dir_lost_certificates__arbiter_makes_no_new_ca(lab):
 
     shutil.rmtree(arbiter.outside / "certificates")
     doctor = arbiter.quorate("doctor", status=2)
-    assert "Start quorate arbiter" in " ".join(doctor.split()), f"the remedy for a stopped arbiter: {doctor}"
+    assert "Otherwise start quorate arbiter" in " ".join(doctor.split()), f"the remedy for a stopped arbiter: {doctor}"
     assert "are missing" in arbiter.quorate("arbiter", status=3), "it refuses to start"
     assert not (arbiter.outside / "certificates/pem").exists(), "it has made no CA"
     arbiter.quorate("restore", "/var/log/backup", "--yes", user=0)

@@ -51,7 +51,7 @@ def test_doctor_slow_network__advises_a_longer_token_timeout(lab):
     lab.bad_line("lan", "n2", delay_ms=120)
     cluster.start()
     cluster.wait_all()
-    _set_token(cluster, wait_first(cluster.nodes[1], "latency", "set token: "))
+    _set_token(cluster, wait_first(cluster.nodes[1], "latency", "Set token: "))
 
 
 @pytest.mark.busy
@@ -179,7 +179,7 @@ def test_doctor_machines__finds_differing_files_pauses_and_unsafe_settings(lab):
     one.corosync.signal(signal.SIGSTOP)
     pause_ms(2600)
     one.corosync.signal(signal.SIGCONT)
-    _set_token(cluster, wait_first(one, "pauses", "set token: "))
+    _set_token(cluster, wait_first(one, "pauses", "Set token: "))
 
     one.host.run(["/usr/bin/mkdir", "-p", "/run/systemd/system"], ok=True)
     own_etc(one)

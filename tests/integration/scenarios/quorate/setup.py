@@ -264,7 +264,7 @@ def test_setup_grow_with_two_node__is_a_problem_until_the_key_is_deleted(lab, co
         admin.boot(node)
     wait_votes(site.nodes, count)
     for node in site.nodes:
-        finding = doctor.wait_first(node, check, "remove the two_node line")
+        finding = doctor.wait_first(node, check, "Remove the two_node line")
     quorate(first, status=2, says=["both sides keep quorum"])
     admin.write_conf(site.nodes, re.sub(r" *two_node: 1\n", "", conf(first)))
     doctor.follow(first, finding, "corosync-cfgtool")

@@ -111,7 +111,7 @@ def test_failure_of_a_replica_expires_during_a_slow_start(lab):
     state = next(admin.root(one, "/run").glob("*-db.state"))
     _keep_busy(one)
     state.unlink()
-    wait_says(one, "has a failure of db")
+    wait_says(one, "has a failure of a replica of db")
     wait_for("the slow start", lambda: manager.is_idle([1, 2]), 2 * WAIT_S)
     assert not state.exists(), "Pacemaker has recovered the replica, so it has not forgotten the failure"
     doctor.follow(one, doctor.wait_finding(one, "service_failing", "has not been recovered"), "crm_resource")
@@ -134,7 +134,7 @@ def test_dead_former_primary_does_not_let_the_new_one_stop(lab):
     wait_for("the failover", lambda: manager.runs_on(1), WAIT_S)
     pacemaker.tool(one, "cibadmin", "--modify", "--xml-text", '<rsc_location id="prefer" node="n1"/>')
     _run(one, "crm_resource -r db-clone --meta -p failure-timeout -v 20")
-    wait_says(one, "is starting db")
+    wait_says(one, "is starting a replica of db")
     _run(one, "crm_resource -r db-clone --meta -p maintenance -v true")
     wait_for("the start to time out", lambda: manager.is_idle([1, 2]), WAIT_S)
     wait_for("the failure to expire", lambda: 'failed="true"' not in _run(one, "crm_mon --output-as=xml"), WAIT_S)
