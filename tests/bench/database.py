@@ -104,7 +104,8 @@ def keep_out(database, i):
     """Step 2 of the guide, which the status of the waiting node must name too: disable the units, then stop them."""
     if is_ours(database):
         said = wait_says(database.nodes[i], f"systemctl disable {UNITS}")
-        assert said.index("systemctl disable") < said.index(f"systemctl stop {UNITS}") < said.index("confirm-off"), said
+        _, _, steps = said.partition("before you switch")
+        assert steps.index("systemctl disable") < steps.index(f"systemctl stop {UNITS}") < steps.index("Switch "), said
     database.disabled.add(i)
     database.stop_units(i)
 

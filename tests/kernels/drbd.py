@@ -227,11 +227,11 @@ def taking_turns(pair):
         pair.wait_writer()
     pair.shut_down(n2)
     if pair.is_ours:
-        wait_says(pair.site.arbiter, "n2 had quorum last, so start n2 first", "DRBD's fence handler, start all nodes")
+        wait_says(pair.site.arbiter, "start n2 first", "DRBD's fence handler, start all nodes")
     if pair.serves_alone(n1):
         return
     if pair.is_ours:
-        check("DRBD's fence handler, start n2 now" in pair.quorate(n1, "status"), "the status names the exception")
+        check("DRBD's fence handler, start all nodes" in pair.quorate(n1, "status"), "the status names the exception")
     if pair.has_handlers:
         pair.boot(n2)
     else:

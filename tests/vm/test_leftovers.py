@@ -183,7 +183,7 @@ def test_truncated_key__is_restored_as_quorate_says(make_machines):
     copy = host.kill_purge()
     unpack, compare, load = f"tar -xPf {copy} --skip-old-files", f"tar -dPf {copy}", "corosync-qnetd-certutil --list"
     arbiter.must(f"{unpack}; truncate -s 0 {key}")  # as after a power cut
-    arbiter.wait_says(STATUS, f"{unpack}.*{compare}.*only once .?{load}")
+    arbiter.wait_says(STATUS, f"{unpack}.*{compare}.*Once .?{load}")
     arbiter.must(f"{unpack}; ! {load}")
     arbiter.says(f"{compare} || true", f"{key}: Size differs")
     arbiter.must(f"rm {key}; {unpack}; {load}")
