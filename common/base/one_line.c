@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 
 /* All of Unicode's spaces, and the invisible characters that editors, chats and web pages add. */
+/* NOLINTBEGIN(misc-misleading-bidirectional): the marks are escaped, so they reorder nothing here. */
 static const struct odd_blank odd_blanks[] = {
     {ONE_LINE_BOM, "a byte order mark (BOM, U+FEFF)"},
     {"\xc2\xa0", "a non-breaking space (U+00A0)"},
@@ -58,6 +59,7 @@ static const struct odd_blank odd_blanks[] = {
     {"\xef\xb8\x8f", "a variation selector (U+FE0F)"},
     {"\xef\xbe\xa0", "a Hangul filler (U+FFA0)"},
 };
+/* NOLINTEND(misc-misleading-bidirectional) */
 
 const struct odd_blank *one_line_odd_blank(const char *text, size_t size)
 {
