@@ -231,6 +231,7 @@ TEST(invisible_character_in_one_of_several_hosts_is_only_a_warning)
     text(NET "host", "a,\302\240b");
     accept();
     assert_non_null(strstr(config.warning, "U+00A0"));
+    device_config_fini(&config);
 }
 
 TEST(key_of_the_wrong_type_is_treated_as_absent)

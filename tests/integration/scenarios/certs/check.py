@@ -165,7 +165,7 @@ def test_certs_check_of_a_new_node__doctor_finds_common_setup_mistakes(lab):
     wait_finding(machine, "node_store", "field subject")
     wait_finding(machine, "corosync", "systemctl start corosync")
     _edit(machine, "quorum {", "quorum {\n    two_node: 1")
-    wait_finding(machine, "two_node_with_device", "Then run systemctl start corosync")
+    wait_finding(machine, "two_node_with_device", "Remove the two_node line from the quorum section")
 
 
 class _WrongClock(Relay):
