@@ -120,7 +120,8 @@ def test_install_adds_the_expected_files_and_uninstall_removes_them(tmp_path):
     cited = {
         document for path in programs for document in re.findall(r"[\w/.+-]+\.md\b", output("strings", top + path))
     }
-    cited = {os.path.join("/usr/share/doc/quorate", document) for document in cited}  # as words_guide() does
+    (docdir,) = {path.partition("/howto/")[0] for path in paths if "/howto/" in path}
+    cited = {os.path.join(docdir, document) for document in cited}  # as words_guide() does
     assert cited and not cited - paths, "a message cites a document that is not installed"
     tree.assert_none([finding for path in programs for finding in check_hardened(top + path)])
     tree.assert_none(check_overrides(top + path for path in sorted(paths) if os.access(top + path, os.X_OK)))
