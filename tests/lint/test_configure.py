@@ -15,7 +15,8 @@ from lint.test_documents import make_targets
 
 
 def expand(build, variables):
-    command = ["make", "-s", "--no-print-directory", "--eval", f"show: ; @echo {variables}", "show"]
+    rule = f"show: ; @echo {variables}"
+    command = ["make", "-s", "--no-print-directory", "--assume-old=Makefile", "--eval", rule, "show"]
     return subprocess.check_output(command, cwd=build, text=True).split()
 
 

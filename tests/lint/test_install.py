@@ -11,6 +11,7 @@ import pytest
 
 from build_info import BUILD
 from lint import tree
+from lint.test_configure import expand
 
 pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("complete_build", "plain_build")]
 
@@ -96,14 +97,26 @@ def installed(top):
     return {os.path.join(directory, name)[len(top) :] for directory, _, names in os.walk(top) for name in names}
 
 
-def make(top, *targets):
+def make(top, *targets, options=()):
+    """Runs make in the build directory, without building anything. Returns its output.
+
+    After a commit or an edit, `make install` would link the programs again, while other workers are running them.
+    make does not pass --assume-old on to the makes that it starts, so AM_MAKEFLAGS has to."""
     build = (BUILD / "Makefile").resolve().parent  # BUILD may be a directory of links to it
     env = {key: value for key, value in os.environ.items() if not key.startswith(("MAKE", "MFLAGS"))}
-    subprocess.run(["make", "-C", build, *targets, "DESTDIR=" + top], env=env, check=True)
+    built = expand(build, "Makefile all-am $(PROGRAMS) $(SCRIPTS) $(DATA)")
+    options = [*options, *(f"--assume-old={target}" for target in built)]
+    command = ["make", "-C", build, *options, *targets, "DESTDIR=" + top, "AM_MAKEFLAGS=" + " ".join(options)]
+    return subprocess.check_output(command, env=env, text=True)
+
+
+def test_installing_after_a_commit_links_no_program_again(tmp_path):
+    commands = make(str(tmp_path), "install", "install-core-tools", options=["--dry-run", "--what-if=commit.stamp"])
+    assert str(tmp_path) in commands
+    assert not re.findall(r" -o (\S+)", commands)
 
 
 def test_install_adds_the_expected_files_and_uninstall_removes_them(tmp_path):
-    """One test, so that two workers never run make in the build directory at the same time."""
     top = str(tmp_path)
     make(top, "install")
     names = {os.path.basename(path) for path in installed(top)}
