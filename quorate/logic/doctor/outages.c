@@ -6,6 +6,7 @@
 
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
 
 /*
  * Returns whether the service's node is unavailable, and the administrator has silenced no_takeover for the
@@ -121,18 +122,23 @@ bool outages_are_settled(const struct facts *facts)
  * It is not enough that a service answers: a crashed database does so while it is being recovered, and is
  * stopped again afterwards. A service without roles is awaited only while it is pending, because it may need
  * the very node that is held back. But DRBD 9 promotes itself, so with it, any service may be the primary.
+ * The same goes for copies that the probe cannot see. Only a service that is known to need its own node is
+ * then not awaited.
  */
 bool outages_have_primary(const struct facts *facts)
 {
     const struct services_report *report = &facts->services;
-    bool has_drbd = strcmp(report->node_storage, "DRBD") == 0, has_primary = false;
+    bool roles_are_hidden = strcmp(report->node_storage, "DRBD") == 0 || stale_has_hidden_copies(facts);
+    bool has_primary = false;
 
     if (!outages_are_settled(facts))
         return false;
     for (uint32_t i = 0; i < report->summary_count; i++) {
         const struct service_summary *service = &report->summaries[i];
+        const struct service *issue = service_issue(report, service);
         enum service_state state = outages_state(facts, service);
-        bool may_be_primary = service->needs_promotion || has_drbd;
+        bool needs_its_node = issue != NULL && state == SERVICE_STOPPED && waits_for_its_node(facts, issue);
+        bool may_be_primary = service->needs_promotion || (roles_are_hidden && !needs_its_node);
 
         if (!may_be_primary || state == SERVICE_DISABLED)
             continue;

@@ -302,8 +302,8 @@ bool start_order_suspects(const struct facts *facts, const struct node_facts *no
         (stale_rule_is_in_force(facts) || fields_find(facts->device.presence, "current") != NULL);
 
     /* A probe that merely fails is no reason to keep a node out, unless data is known to be replicated. */
-    bool may_promote =
-        facts->services.has_promotable || (stale_may_have_promotable(facts) && stale_rule_is_in_force(facts));
+    bool may_promote = facts->services.has_promotable || stale_has_hidden_copies(facts) ||
+                       (stale_may_have_promotable(facts) && stale_rule_is_in_force(facts));
 
     return may_promote && !is_current;
 }

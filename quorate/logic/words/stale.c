@@ -42,9 +42,19 @@ bool stale_is_node(const struct facts *facts, uint32_t id)
            !fields_has_id(stale_record(facts), "current", id);
 }
 
+bool stale_has_hidden_copies(const struct facts *facts)
+{
+    const struct services_report *report = &facts->services;
+    bool may_have_services = report->summary_count > 0 || services_data(report) == SERVICES_DATA_UNKNOWN;
+
+    return facts_conf_stale_waits(facts_conf(facts)) && strcmp(report->manager, "Pacemaker") == 0 &&
+           !report->has_promotable && may_have_services;
+}
+
 bool stale_may_have_promotable(const struct facts *facts)
 {
-    return facts->services.has_promotable || (facts_services_are_unknown(facts) && !facts->proxmox.is_here);
+    return facts->services.has_promotable || stale_has_hidden_copies(facts) ||
+           (facts_services_are_unknown(facts) && !facts->proxmox.is_here);
 }
 
 /* Returns whether the rule is in force or, for a planned change, is expected to be. */

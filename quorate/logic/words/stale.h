@@ -21,7 +21,14 @@ const char *stale_record(const struct facts *facts);
 /* Returns whether a node is stale by that record. */
 bool stale_is_node(const struct facts *facts, uint32_t id);
 
-/* Returns whether Pacemaker has a promotable resource, or does not answer and so may have one. */
+/*
+ * Returns whether the administrator has set `stale_node: wait` for services of Pacemaker that are not
+ * promotable. The guide asks for that if the probe cannot see that data is replicated, as with DRBD behind
+ * LVM. Any service may then have a copy on each node, and to start it is to promote that node's copy.
+ */
+bool stale_has_hidden_copies(const struct facts *facts);
+
+/* Returns whether Pacemaker has a promotable resource or hidden copies, or does not answer and so may. */
 bool stale_may_have_promotable(const struct facts *facts);
 
 /* Returns a clause on why the rule is wanted but not in force, or NULL if no reason is known. */

@@ -76,6 +76,39 @@ def test_stale_standby_is_not_promoted(lab):
     manager.wait_settled(1, [1])
 
 
+def test_stale_hidden_copy__current_node_starts_first(lab):
+    """Only the setting says that db has a copy on each node. If the nodes met first, db would start on the stale n1."""
+    lab.arbiter()
+    cluster = lab.cluster(net=WAIT)
+    one, two = cluster.nodes.values()
+    manager = pacemaker.Pacemaker(cluster, 1)
+    pacemaker.tool(one, "cibadmin", "--delete", "--xml-text", '<rsc_location id="prefer"/>')
+    _wait_presence(one, "stale_node=wait")
+    manager.daemons[1].stop()
+    one.stop()
+    manager.wait_settled(2, [2])
+    _run_alone(cluster, [two])
+    manager.daemons[2].stop()
+    two.stop()
+
+    one.start()
+    waiting = pacemaker.start(one)
+    wait_says(one, "before you switch n2 on, take this node out of the cluster")
+    waiting.stop()
+    one.stop()
+    wait_says(one, "this node must stay out until the services have fully started")
+    two.start()
+    wait_says(two, "n1 may have missed writes, so it must stay out")
+    pacemaker.start(two)
+    wait_says(two, "The services have fully started.")
+    assert manager.runs_on(2)
+
+    one.start()
+    pacemaker.start(one)
+    cluster.wait_all()
+    manager.wait_settled(2)
+
+
 def test_stale_unless_all_stop__node_is_stale_only_if_its_peer_was_promoted(lab):
     """n1 is shut down right after n2. That makes n2 stale only if n1 has been promoted, even just before."""
     lab.arbiter()
