@@ -242,6 +242,19 @@ static void log_why_not(struct device *device)
     device->logged_vote = is_stale ? LOGGED_STALE : LOGGED_WHY_NOT;
 }
 
+/* The cause of a vote that the arbiter has granted names the nodes that may have newer data. */
+static void log_why_voting(const struct device *device, enum logged_vote vote)
+{
+    struct agent_status status;
+
+    device_get_status(device, &status);
+    if (vote == LOGGED_FORCED)
+        event_log_vote(true, EVENT_LOG_FORCED);
+    else
+        event_log_vote(true,
+                       cause_read(status.cause).vote == VOTE_GRANTED ? status.cause : EVENT_LOG_GRANTED);
+}
+
 /*
  * Writes to the event log when the vote that corosync has accepted changes, and why it changed. When a lease
  * ends, the voter may cast NO just before the agent notices. The reason is then logged separately, as soon as
@@ -261,7 +274,7 @@ static void log_vote(void *context)
         if (device->logged_vote == LOGGED_FORCED && voter->command.cast != AGENT_CAST_YES)
             return; /* the forced vote has ended, so this report of YES is outdated */
         if (device->logged_vote != vote)
-            event_log_vote(true, vote == LOGGED_FORCED ? EVENT_LOG_FORCED : EVENT_LOG_GRANTED);
+            log_why_voting(device, vote);
         device->logged_vote = vote;
     } else if (voter->report.accepted == AGENT_CAST_NO && voter->command.cast != AGENT_CAST_NO) {
         if (device->logged_vote == LOGGED_YES || device->logged_vote == LOGGED_FORCED) {

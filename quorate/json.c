@@ -22,7 +22,7 @@
 /* Returns a sanitised JSON string, or null for "". Names from the configuration may contain any bytes. */
 static json_t *text(const char *bytes)
 {
-    char unmarked[4 * FACTS_WHY_SIZE] = "", plain[4 * FACTS_WHY_SIZE];
+    char unmarked[REMEDY_SIZE] = "", plain[REMEDY_SIZE];
 
     if (bytes[0] == '\0')
         return json_null();
@@ -36,7 +36,7 @@ static json_t *text(const char *bytes)
 static json_t *command_text(const char *bytes)
 {
     json_t *string = text(bytes);
-    char copy[4 * FACTS_WHY_SIZE] = "";
+    char copy[REMEDY_SIZE] = "";
 
     if (!json_is_string(string))
         return string;
@@ -436,7 +436,7 @@ static json_t *parts(const char *marked)
     json_t *array = json_array();
 
     for (const char *start = marked, *end;; start = end + 1) {
-        char plain[4 * FACTS_WHY_SIZE];
+        char plain[REMEDY_SIZE];
 
         end = strchrnul(start, WORDS_MARK);
         printable_text(start, (size_t)(end - start), plain, sizeof(plain));
@@ -466,11 +466,13 @@ static json_t *remedy_blocks(struct remedy remedy)
 
 static void set_remedy(json_t **object, const struct remedy *remedy)
 {
-    char one_line[sizeof(remedy->text)] = "";
+    char one_line[sizeof(remedy->text)], *end = one_line;
 
-    SAY(one_line, "%s", remedy->text);
-    for (char *at = one_line; (at = strchr(at, '\n')) != NULL;)
-        *at = ' ';
+    for (const char *at = remedy->text; *at != '\0'; at++) {
+        if (*at != WORDS_STEP && !text_starts_with(at, "\n\n"))
+            *end++ = *at == '\n' ? ' ' : *at;
+    }
+    *end = '\0';
     q_json_set(object, "remedy", command_text(one_line));
     q_json_set(object, "remedy_parts", parts(one_line));
     q_json_set(object, "remedy_blocks", remedy_blocks(*remedy));

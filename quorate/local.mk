@@ -51,6 +51,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/status/screen.c \
 	quorate/logic/words/departures.c \
 	quorate/logic/words/events.c \
+	quorate/logic/words/last_primary.c \
 	quorate/logic/words/polled.c \
 	quorate/logic/words/served.c \
 	quorate/logic/words/service_course.c \

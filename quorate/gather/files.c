@@ -92,16 +92,21 @@ static void gather_clock(struct facts *facts)
     facts->clock_is_free = state == TIME_ERROR && (clock.status & STA_UNSYNC) != 0;
 }
 
-static bool starts_at_boot(const char *unit)
+static bool has_unit_in(const char *directories, const char *unit)
 {
     glob_t found = {0};
     char pattern[128];
-    bool is_wanted;
+    bool is_there;
 
-    snprintf(pattern, sizeof(pattern), "/etc/systemd/system/*.wants/%s.service", unit);
-    is_wanted = glob(pattern, 0, NULL, &found) == 0;
+    snprintf(pattern, sizeof(pattern), "%s/%s.service", directories, unit);
+    is_there = glob(pattern, GLOB_BRACE, NULL, &found) == 0;
     globfree(&found);
-    return is_wanted;
+    return is_there;
+}
+
+static bool starts_at_boot(const char *unit)
+{
+    return has_unit_in("/etc/systemd/system/*.wants", unit);
 }
 
 /* Finds which units start at boot. Without systemd, that stays unknown. */
@@ -113,6 +118,8 @@ static void gather_units(struct facts *facts)
     facts->notify.sender_is_manual =
         facts->device_unit.known && !starts_at_boot("quorate-notify") && !starts_at_boot("quorate");
     facts->pacemaker_is_manual = facts->device_unit.known && !starts_at_boot("pacemaker");
+    facts->has_pacemaker_unit =
+        has_unit_in("{/etc,/lib,/usr/lib,/usr/local/lib}/systemd/system", "pacemaker");
     facts->core_is_manual = !starts_at_boot("corosync") && !starts_at_boot("corosync-core") &&
                             !starts_at_boot("pacemaker") && !starts_at_boot("pve-cluster");
 }

@@ -15,6 +15,7 @@
 #include "common/os/file.h"
 #include "quorate/child.h"
 #include "quorate/gather/gather.h"
+#include "quorate/logic/words/last_primary.h"
 #include "quorate/logic/words/polled.h"
 #include "quorate/logic/words/service_history.h"
 
@@ -201,6 +202,11 @@ void gather_history(struct facts *facts)
         read_earlier_boots(&events, facts);
     if (gather_wants_node())
         read_log(&tail);
+    /*
+     * The service log is large, so a healthy cluster is spared it. But once it is followed, no line may be
+     * missed.
+     */
+    is_following_service_log |= last_primary_matters(facts);
     if (is_following_service_log && facts_is_node(facts))
         read_service_log(facts);
     events.first_new = has_read ? events.first_unseen : events.count;

@@ -21,7 +21,7 @@
 #define NOW 1800000000 /* 2027-01-15T08:00:00Z */
 #define EXTENDED_S 299 /* whole seconds that are left of a lease of five minutes */
 #define SERVED_MAX 1000
-#define SERVED_NODES_MAX 6
+#define SERVED_NODES_MAX 32
 
 #define SET(text, ...) ((text)[0] = '\0', SAY(text, __VA_ARGS__))
 
@@ -106,7 +106,7 @@ static const struct field fields[] = {
     FACT(host), FACT(core_is_manual), FACT(key_is_public), FACT(without_real_time), FACT(clock_is_free),
     FACT(purge_copies[0]), FACT(purge_copies[1]), FACT(file.known),
     FACT(without_locked_memory), FACT(silenced_count), FACT(pacemaker_is_manual), FACT(clock_is_unknown),
-    FACT(corosync_started),
+    FACT(corosync_started), FACT(has_pacemaker_unit),
 
     FACT(core.quorate), FACT(core.quorum), FACT(core.expected_votes), FACT(core.waits_for_all),
     FACT(core.counts_votes), FACT(core.auto_tie_breaker), FACT(core.two_node), FACT(core.loopback_name),
@@ -418,6 +418,7 @@ static void on_device(char *rest)
 
 static void on_corosync(char *rest)
 {
+    events_name_nodes(&history, &facts.core);
     on_device(rest);
     memset(&facts.core, 0, sizeof(facts.core));
     facts.core.state = (enum source)number(rest);
@@ -568,6 +569,26 @@ static void on_saved(char *rest)
     SAY(saved_services, "1 %lld000 %s\n", time_s, rest);
 }
 
+static void on_logged(char *rest)
+{
+    long long time_s = number(word(&rest));
+    char line[EVENTS_LINE_SIZE];
+
+    for (char *blank; (blank = strchr(rest, ' ')) != NULL;)
+        *blank = '\t';
+    SET(line, "%lld000 %s", time_s, rest);
+    service_history_read_line(&services, line);
+    facts.service_history = &services;
+}
+
+static void on_names(char *rest)
+{
+    int length = (int)number(rest);
+
+    for (struct node_facts *node = facts.core.nodes; node->id != 0; node++)
+        SET(node->name, "n%0*u", length - 1, node->id);
+}
+
 static void on_reset(char *rest)
 {
     static const char saved[] = "1 1 quorum 1\n";
@@ -575,6 +596,7 @@ static void on_reset(char *rest)
     events_name_nodes(&history, &facts.core);
     events_read_saved(&history, saved, strlen(saved), number(rest) * 1000, number(rest) * 1000);
     service_history_read_saved(&services, saved_services, strlen(saved_services), number(rest) * 1000);
+    facts.service_history = &services;
 }
 
 /* ---- an arbiter ---- */
@@ -682,7 +704,8 @@ static void read_line(char *rest)
                  {"condition", on_condition}, {"silence", on_silence},
                  {"lasts", on_lasts},         {"then", on_then},
                  {"zone", on_zone},           {"unwatched", on_unwatched},
-                 {"saved", on_saved},         {"shut-down", on_shut_down}};
+                 {"saved", on_saved},         {"shut-down", on_shut_down},
+                 {"logged", on_logged},       {"names", on_names}};
     const char *name = word(&rest);
     size_t i = 0;
 

@@ -7,6 +7,7 @@
 #include "quorate/logic/doctor/replication.h"
 #include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/facts/settings.h"
+#include "quorate/logic/words/last_primary.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
@@ -210,8 +211,15 @@ static void add_missing(const struct facts *facts, const struct node_facts *node
 /* Says in which order to start the cluster, should the `current` nodes be stopped in spite of our answer. */
 static void add_order_after_stop(const struct facts *facts, struct words current, struct stop_advice *advice)
 {
+    const struct last_primary last = last_primary_find(facts);
+
     if (current.count == 0)
         return;
+    if (last.place == PRIMARY_AWAITED) {
+        SAY(advice->text, " The last primary ran on %s, which gets no vote without this side.",
+            last.names.text);
+        return;
+    }
     SAY(advice->text,
         " If you shut the whole cluster down, the next start must begin with %s, which had quorum "
         "last. The others follow once the services have fully started.",
@@ -328,8 +336,9 @@ static void can_stop_host(const struct facts *facts, struct stop_advice *advice)
 }
 
 /*
- * Turns a Yes into Unknown if the node runs a promotable service, or the nodes provide storage. This comes
- * after all other objections, so that --replication-ok is advised only where it leads to a Yes.
+ * Turns a Yes into Unknown if the node runs a promotable service, or the nodes provide storage, or have
+ * copies that the probe cannot see. This comes after all other objections, so that --replication-ok is
+ * advised only where it leads to a Yes.
  */
 static void doubt_replication(const struct facts *facts, const struct node_facts *node,
                               struct stop_advice *advice)
@@ -337,6 +346,8 @@ static void doubt_replication(const struct facts *facts, const struct node_facts
     struct words names = replication_list_promotable(facts, node);
     const char *storage = facts->services.node_storage;
 
+    if (storage[0] == '\0' && stale_has_hidden_copies(facts))
+        storage = "the data that stale_node: wait protects";
     if (advice->answer != CAN_STOP_YES || (names.count == 0 && storage[0] == '\0'))
         return;
     *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = ""};

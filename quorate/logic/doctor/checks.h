@@ -45,8 +45,6 @@ bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t i
 /* checks_quorum.c */
 check_function check_two_node_with_device, check_two_node_with_more_nodes, check_corosync, check_no_quorum,
     check_removed_node, check_even_without_device, check_odd_with_ffsplit, check_unequal_votes;
-/* Returns the systemd units that make this host a working node: "corosync corosync-qdevice pacemaker". */
-struct words node_units(const struct facts *facts);
 /* Adds to the remedy the advice to run `quorate confirm-off`, and says when that is safe. */
 void say_way_out(const struct facts *facts, struct finding *f);
 /* Adds how to move the vote from stale `winners` to `newer`. `waits` says whether stale nodes wait. */

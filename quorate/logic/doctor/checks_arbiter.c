@@ -114,19 +114,22 @@ static void say_where_it_listens(const struct arbiter_facts *arbiter, struct fin
  * manager may then promote a stale node. The text does not promise that the first node has the latest data,
  * because the arbiter knows only who had quorum.
  */
-static void say_start_order(struct words current, struct finding *f)
+static void say_start_order(const struct cluster_facts *cluster, struct finding *f)
 {
-    /* A node whose device is down, or cut off from here, may still run Pacemaker. */
-    if (f->subject.cluster->state != CLUSTER_SHUT_DOWN)
-        remedy_add(f, "If any node is running, first run `quorate` there.");
-    remedy_add(f, "%s had quorum last. %s", current.text, stale_order_exceptions(current).text);
+    struct full_list all = served_all_current(cluster);
+    struct words current;
+
+    /* Even after a shutdown, a node may have booted, and systemd may be about to start its cluster. */
+    remedy_add(f,
+               "If any node is switched on, first run `quorate` there: its cluster may have to be disabled "
+               "and stopped.");
+    remedy_add(f, "%s had quorum last.", served_current(cluster).text);
+    current = remedy_name_nodes(f, &all, "the current nodes");
+    remedy_add(f, "%s", stale_order_exceptions(current).text);
     remedy_add(f, "Otherwise start %s first, and the others only once the services have fully started.",
                current.text);
-    /* The exceptions do not fit into a notification. */
-    SAY(f->short_remedy,
-        "With Pacemaker, first run `quorate` here. Otherwise start %s, which had quorum last, and the others "
-        "once the services have fully started.",
-        current.text);
+    /* The conditions do not fit into a notification. */
+    SAY(f->short_remedy, "Before you start a node, run `quorate` here: the order matters.");
 }
 
 bool check_clusters_vanished(const struct facts *facts, struct finding *f)
@@ -143,7 +146,7 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
         SAY(f->what, "No node of cluster %s is connected to this arbiter.", name.text);
     }
     if (current.count > 0) {
-        say_start_order(current, f);
+        say_start_order(f->subject.cluster, f);
     } else if (is_shut_down) {
         SAY(f->short_remedy, "Start its nodes when you need it again.");
         remedy_add(f, "Start its nodes.");
@@ -224,10 +227,9 @@ bool check_clusters_split(const struct facts *facts, struct finding *f)
         remedy_add(
             f, "In any case, save the data of both sides. Only then repair the network between the nodes.");
     } else if (served_current(cluster).count > 0) {
-        SAY(f->short_remedy, "Once the services have fully started on %s, repair the network.",
+        SAY(f->short_remedy, "Before you repair the network, run `quorate` on %s.",
             served_voting(cluster).text);
-        remedy_add(f, "Once the services have fully started on %s, repair the network between the nodes.",
-                   served_voting(cluster).text);
+        remedy_add(f, "%s It says when that is safe.", f->short_remedy);
     } else {
         SAY(f->short_remedy, "Check the network between the nodes.");
         remedy_add(f, "Repair the network between the nodes of %s.", name.text);
@@ -249,34 +251,20 @@ static bool has_absent(const struct cluster_facts *cluster, const char *key, boo
 }
 
 /*
- * Says when the absent nodes may start, if their data differs from that of the others. Returns whether it
- * does. The arbiter cannot know whether the services have started, so it states the condition.
+ * Says whom to ask before the absent nodes start, if their data may differ from that of the others. Returns
+ * whether it may. The arbiter knows neither which copy is newer, nor whether the services have started.
  */
 static bool say_when_to_start(const struct cluster_facts *cluster, struct finding *f)
 {
     struct words absent = served_absent(cluster), voting = served_voting(cluster);
 
-    if (has_absent(cluster, "newer", true)) {
-        SAY(f->short_remedy, "The data on %s may be newer. Once you have saved it, start %s.", absent.text,
-            absent.text);
-        remedy_add(f, "%s", f->short_remedy);
-    } else if (has_absent(cluster, "current", false)) {
-        SAY(f->short_remedy,
-            "Unless you use Galera or DRBD's fence handler, wait until the services have fully "
-            "started on %s. Then start %s.",
-            voting.text, absent.text);
-        if (f->is_planned)
-            remedy_add(f, "If you are removing %s from the cluster, start nothing.", absent.text);
-        else
-            remedy_add(f, "If %s crashed as the primary of a database, first read %s.", absent.text,
-                       words_guide(GUIDE_REPLICATED_DATA).text);
-        remedy_add(
-            f,
-            "If the services have fully started on %s, start %s. Until then, an old copy could be promoted.",
-            voting.text, absent.text);
-        remedy_add(f, STALE_AGENTS_THAT_WAIT);
-    }
-    return f->short_remedy[0] != '\0';
+    if (has_absent(cluster, "newer", true))
+        SAY(f->short_remedy, "The data on %s may be newer. ", absent.text);
+    else if (!has_absent(cluster, "current", false))
+        return false;
+    SAY(f->short_remedy, "Before you start %s, run `quorate` on %s.", absent.text, voting.text);
+    remedy_add(f, "%s It says when that is safe.", f->short_remedy);
+    return true;
 }
 
 bool check_clusters_degraded(const struct facts *facts, struct finding *f)

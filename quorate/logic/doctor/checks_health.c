@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/way_out.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/outlook/outlook.h"
 
@@ -214,7 +215,7 @@ bool check_corosync_boot(const struct facts *facts, struct finding *f)
     remedy_add(f,
                "Run `systemctl enable %s`. If you start the cluster by hand on purpose, run `quorate "
                "silence %s`.",
-               node_units(facts).text, f->name);
+               way_out_units(facts).text, f->name);
     return true;
 }
 

@@ -8,7 +8,6 @@
 #include "quorate/logic/doctor/start_order.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/services.h"
-#include "quorate/logic/words/stale.h"
 
 /* How long the resource manager may take to notice a node that has joined the ring. */
 #define MANAGER_JOIN_S 30
@@ -97,11 +96,8 @@ static void say_how_to_start_manager(const struct facts *facts, const char *name
                    status_command(facts, "crm_mon -1"));
     } else if (facts->proxmox.is_here) {
         remedy_add(f, "Run `systemctl start pve-ha-lrm` on %s.", name);
-    } else if (stale_may_have_promotable(facts) && !outages_have_primary(facts)) {
-        remedy_add(f, "If %s may have missed writes, its old copy could be promoted: follow %s.", name,
-                   words_guide(GUIDE_REPLICATED_DATA).text);
-        remedy_add(f, "Otherwise run `systemctl start pacemaker` on %s.", name);
     } else {
+        start_order_say_before_takeover(facts, f);
         remedy_add(f, "Run `systemctl start pacemaker` on %s.", name);
     }
 }
@@ -112,8 +108,8 @@ static void say_how_to_make_available(const struct facts *facts, const struct se
     struct shell_word name = shell_word(node->name);
     bool is_proxmox = facts->proxmox.is_here;
 
-    if (start_order_holds_any_back(facts) && node->reason != REASON_OTHER)
-        start_order_warn_of_idle_node(facts, f);
+    if (node->reason == REASON_STANDBY || node->reason == REASON_MAINTENANCE)
+        start_order_say_before_takeover(facts, f);
     if (node->reason == REASON_STANDBY)
         remedy_add(f, "To end the standby, run `crm_standby -D -N %s`.", name.text);
     else if (node->reason == REASON_MAINTENANCE && is_proxmox)
@@ -331,6 +327,8 @@ bool check_service_down(const struct facts *facts, struct finding *f)
         say_how_to_recover(facts, issue, f);
     } else if (issue->cause == CAUSE_FAILED) {
         SAY(f->what, "%s %s: it has failed, and no node has taken it over.", name.text, state);
+        if (issue->is_promoted && start_order_holds_any_back(facts))
+            start_order_say_before_takeover(facts, f);
         say_how_to_recover(facts, issue, f);
     } else {
         SAY(f->what,

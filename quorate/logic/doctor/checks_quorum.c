@@ -83,17 +83,6 @@ bool check_two_node_with_more_nodes(const struct facts *facts, struct finding *f
 
 /* ---- corosync itself ---- */
 
-struct words node_units(const struct facts *facts)
-{
-    struct words units = {.text = "corosync"};
-
-    if (facts_device_is_configured(facts))
-        SAY(units.text, " corosync-qdevice");
-    if (strcmp(facts->services.manager, "Pacemaker") == 0)
-        SAY(units.text, " pacemaker");
-    return units;
-}
-
 bool check_corosync(const struct facts *facts, struct finding *f)
 {
     if (!facts_is_node(facts) && facts_is_arbiter(facts))
@@ -119,6 +108,8 @@ bool check_corosync(const struct facts *facts, struct finding *f)
             remedy_add(f, "This host has no readable corosync.conf, which a node needs. If you are not root, "
                           "use sudo. For an arbiter in a data directory, use `quorate --data DIR`.");
         start_order_say_start_node(facts, f);
+        if (start_order_keeps_out(facts))
+            return true;
         remedy_add(f, "If corosync does not stay up, `journalctl -u corosync -n 30` shows why.");
         if (facts->proxmox.is_here)
             remedy_add(
@@ -162,19 +153,17 @@ bool check_corosync(const struct facts *facts, struct finding *f)
 void say_way_out(const struct facts *facts, struct finding *f)
 {
     struct words missing = words_missing(&facts->core);
-    char command[FACTS_WHY_SIZE] = "";
 
     if (!rescue_is_possible(facts))
         return;
-    rescue_add_command(facts, command, sizeof(command));
     if (missing.count == 1)
         remedy_add(f, "Only if you have seen for yourself that %s is off, run `%s` on this node.",
-                   missing.text, command);
+                   missing.text, rescue_command(facts).text);
     else
         remedy_add(f,
                    "Only if you have seen for yourself that every node in this command is off, run `%s` on "
                    "this node.",
-                   command);
+                   rescue_command(facts).text);
 }
 
 /* Returns the expected votes that belong to no listed node, member or device. */

@@ -151,6 +151,17 @@ bool check_takeover_pending(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* A primary that has crashed cannot follow its successor. Under PAF, it is then fenced again at each boot. */
+static void say_how_to_rebuild(struct words newer, struct finding *f)
+{
+    remedy_add(f, "Keep the cluster on %s down until the last step, as %s describes:", newer.text,
+               words_guide(GUIDE_REPLICATED_DATA).text);
+    remedy_step(f, "Save the replicated data and the configuration on %s.", newer.text);
+    remedy_step(f, "Compare that copy with this side's, and recover the writes that you need.");
+    remedy_step(f, "If it is the copy of a primary that crashed, rebuild it from this side's.");
+    remedy_step(f, "Start the cluster on %s.", newer.text);
+}
+
 bool check_may_be_stale(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
@@ -164,6 +175,10 @@ bool check_may_be_stale(const struct facts *facts, struct finding *f)
     if (!core->quorate || newer.count == 0)
         return false;
     SAY(f->what, "This node may be stale: %s may have newer data.", newer.text);
+    if (stale_may_have_promotable(facts) && !facts->proxmox.is_here) {
+        say_how_to_rebuild(newer, f);
+        return true;
+    }
     if (facts->proxmox.is_here)
         remedy_add(f,
                    "When the nodes meet, one copy of " PROXMOX " replaces the other, and this node's can win "

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/doctor/finding.h"
 
+#include <stdio.h>
 #include <string.h>
+
+/* A longer list of names would hide the actions if every step repeated it. */
+#define REPEATED_NAMES_MAX 60
 
 #define STOP_HA                                                                                              \
     "Before an outage, stop pve-ha-lrm and then pve-ha-crm on all nodes, or the watchdog resets them."
@@ -49,10 +53,21 @@ void remedy_step(struct finding *f, const char *format, ...)
     va_list arguments;
 
     separate(&f->remedy, "\n");
-    SAY(f->remedy.text, "%u. ", number);
+    SAY(f->remedy.text, "%c%u. ", WORDS_STEP, number);
     va_start(arguments, format);
     words_vadd(f->remedy.text, sizeof(f->remedy.text), format, arguments);
     va_end(arguments);
+}
+
+struct words remedy_name_nodes(struct finding *f, const struct full_list *nodes, const char *label)
+{
+    struct words names = words_list(&nodes->brief, "and");
+
+    if (names.count < 2 || (names.count <= WORDS_LISTED_MAX && strlen(names.text) <= REPEATED_NAMES_MAX))
+        return names;
+    remedy_add(f, "Below, %s are %s.", label, words_full_list(nodes));
+    snprintf(names.text, sizeof(names.text), "%s", label);
+    return names;
 }
 
 /*

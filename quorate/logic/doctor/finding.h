@@ -44,10 +44,13 @@ enum remedy_action {
     REMEDY_STOP_CLUSTER /* an edit that takes effect only after corosync was stopped on all nodes */
 };
 
+/* Enough for the way out of a wait, with two lists of nodes in full. */
+#define REMEDY_SIZE 8192
+
 struct remedy {
     enum remedy_action action;
-    /* Each paragraph is a line, and so is each step of a list, which begins with its number: "1. ". */
-    char text[4 * FACTS_WHY_SIZE];
+    /* Each paragraph is a line, and so is each step of a list: see words_step_label(). */
+    char text[REMEDY_SIZE];
 };
 
 struct finding {
@@ -95,6 +98,12 @@ void remedy_branch(struct finding *f, const char *format, ...) __attribute__((fo
  * has one action, with its host and its command, and any condition comes first.
  */
 void remedy_step(struct finding *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/*
+ * Returns what the remedy calls nodes that the reader has to act on. A long list is added to the remedy once
+ * and in full, and `label`, such as "the stale nodes", then stands for it.
+ */
+struct words remedy_name_nodes(struct finding *f, const struct full_list *nodes, const char *label);
 
 /* Sets the remedy's action, and appends instructions for that action on this platform. */
 void remedy_act(const struct facts *facts, enum remedy_action action, struct finding *f);

@@ -2,7 +2,6 @@
 #include "quorate/logic/doctor/missing.h"
 
 #include "quorate/logic/doctor/checks.h"
-#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/start_order.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/stale.h"
@@ -70,21 +69,6 @@ static bool quorum_is_forced(const struct facts *facts)
     return facts_vote_is_forced(facts) || facts_count_nodes(&facts->core, facts_has_raised_votes) > 0;
 }
 
-static void say_stay_out(const struct facts *facts, struct finding *f)
-{
-    const char *name = f->subject.name;
-
-    remedy_add(f,
-               "%s may have missed writes, so it must stay out until the services have fully started. If it "
-               "joins sooner, its old copy may be promoted.",
-               name);
-    remedy_add(f, "%s", stale_order_exceptions(words_nodes(&facts->core, facts_is_member)).text);
-    remedy_add(f, "If the services have failed, or are stopped on purpose, `crm_mon -1rf` shows that.");
-    SAY(f->short_remedy,
-        "Unless you use Galera or DRBD's fence handler, keep %s out until the services have fully started.",
-        name);
-}
-
 /*
  * A primary that has crashed may be unable to follow its successor. Under PAF, it then fails to stop, and is
  * fenced again at each boot. The steps on the stale node rebuild its copy first, and this must not skip that.
@@ -138,17 +122,29 @@ static void say_how_to_find(const struct facts *facts, struct finding *f)
             f, "HA restarts a failed node's guests after about three minutes: do not start them by hand.");
 }
 
+static void say_how_to_keep_newer_data(const struct facts *facts, const char *name, struct finding *f)
+{
+    remedy_add(f, "Bring %s back only after you have saved its data, which may be newer.", name);
+    if (stale_may_have_promotable(facts))
+        remedy_add(f,
+                   "If it crashed as the primary, its copy must also be compared, and then rebuilt: see %s.",
+                   words_guide(GUIDE_REPLICATED_DATA).text);
+}
+
 /* Says what has to happen before the node may come back. Returns false if nothing has to. */
 static bool say_preconditions(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node;
+    enum rejoin rejoin = start_order_of(facts, node);
 
     if (node_is_unfenced(facts, node))
         remedy_add(f, "Bring %s back only after it has been fenced, or confirmed to be off.", node->name);
     if (fields_has_id(facts->device.cause.line, "newer", node->id))
-        remedy_add(f, "Bring %s back only after you have saved its data, which may be newer.", node->name);
-    else if (start_order_holds_back(facts, node))
-        say_stay_out(facts, f);
+        say_how_to_keep_newer_data(facts, node->name, f);
+    else if (rejoin == REJOIN_FIRST)
+        start_order_say_come_first(facts, f);
+    else if (rejoin == REJOIN_LATER)
+        start_order_say_stay_out(facts, f);
     return f->remedy.text[0] != '\0';
 }
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/doctor/outages.h"
 
-#include <string.h>
 #include <sys/param.h>
 
 #include "quorate/logic/doctor/findings.h"
@@ -128,7 +127,6 @@ bool outages_are_settled(const struct facts *facts)
 bool outages_have_primary(const struct facts *facts)
 {
     const struct services_report *report = &facts->services;
-    bool roles_are_hidden = strcmp(report->node_storage, "DRBD") == 0 || stale_has_hidden_copies(facts);
     bool has_primary = false;
 
     if (!outages_are_settled(facts))
@@ -138,7 +136,7 @@ bool outages_have_primary(const struct facts *facts)
         const struct service *issue = service_issue(report, service);
         enum service_state state = outages_state(facts, service);
         bool needs_its_node = issue != NULL && state == SERVICE_STOPPED && waits_for_its_node(facts, issue);
-        bool may_be_primary = service->needs_promotion || (roles_are_hidden && !needs_its_node);
+        bool may_be_primary = service->needs_promotion || (stale_roles_are_hidden(facts) && !needs_its_node);
 
         if (!may_be_primary || state == SERVICE_DISABLED)
             continue;

@@ -38,42 +38,62 @@ bool rescue_is_possible(const struct facts *facts)
     return true;
 }
 
-/* Appends a node's name, or its ID if `node` is NULL or the name would need quotes. */
-static void add_operand(const struct node_facts *node, uint32_t id, char *text, size_t size)
+/* The operands of the command, in both spellings. */
+struct operands {
+    struct words names, ids;
+};
+
+/* Adds a node. Its ID stands for its name if `node` is NULL, or the name would need quotes. */
+static void add_operand(const struct node_facts *node, uint32_t id, struct operands *operands)
 {
+    SAY(operands->ids.text, " %" PRIu32, id);
     if (node != NULL && shell_is_plain(node->name))
-        words_add(text, size, " %s", node->name);
+        SAY(operands->names.text, " %s", node->name);
     else
-        words_add(text, size, " %" PRIu32, id);
+        SAY(operands->names.text, " %" PRIu32, id);
 }
 
-void rescue_add_command(const struct facts *facts, char *text, size_t size)
+/* A command that is cut would name too few nodes, so this uses the first spelling that fits. */
+static struct words spell_command(const struct operands *operands)
+{
+    struct words command = {.text = "quorate confirm-off"};
+    size_t room = sizeof(command.text) - strlen(command.text);
+
+    if (strlen(operands->names.text) < room)
+        SAY(command.text, "%s", operands->names.text);
+    else
+        SAY(command.text, "%s", strlen(operands->ids.text) < room ? operands->ids.text : " NODE...");
+    return command;
+}
+
+struct words rescue_command(const struct facts *facts)
 {
     const char *awaited = fields_find(facts->device.cause.line, awaited_key(facts));
+    struct operands operands = {0};
 
-    words_add(text, size, "quorate confirm-off");
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         const struct node_facts *node = &facts->core.nodes[i];
 
         if (!facts_is_missing(node) || (facts_runs_apart(facts, node) && arbiter_can_help(facts)))
             continue;
-        add_operand(node, node->id, text, size);
+        add_operand(node, node->id, &operands);
     }
     for (uint32_t id; (id = fields_next_id(&awaited)) != 0;) {
         const struct node_facts *node = facts_node(&facts->core, id);
 
         if (node == NULL || !node->is_configured)
-            add_operand(NULL, id, text, size);
+            add_operand(NULL, id, &operands);
     }
+    return spell_command(&operands);
 }
 
 struct words rescue_command_for(const struct core_facts *core, const char *ids)
 {
-    struct words command = {.text = "quorate confirm-off"};
+    struct operands operands = {0};
 
     for (uint32_t id; (id = fields_next_id(&ids)) != 0;)
-        add_operand(facts_node(core, id), id, command.text, sizeof(command.text));
-    return command;
+        add_operand(facts_node(core, id), id, &operands);
+    return spell_command(&operands);
 }
 
 static bool is_heard(const struct node_facts *node)
@@ -195,8 +215,8 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
         stale_add_loss(facts, rescue->loss, sizeof(rescue->loss));
     if (!core->quorate && stale_may_have_promotable(facts))
         words_continue(rescue->loss, sizeof(rescue->loss),
-                       "This command gives quorum, not a primary. Galera and DRBD's fence handler may still "
-                       "wait for their peer.");
+                       "This command gives quorum, not a primary. With " STALE_AGENTS_THAT_WAIT
+                       ", the service may still wait for its peer.");
     if (arbiter_can_help(facts) && device->is_ours) {
         rescue->way = RESCUE_CONFIRM;
     } else if (arbiter_can_help(facts)) {
@@ -207,9 +227,8 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
     } else if (member_votes >= core->quorum || facts_vote_lasts_s(device) == WIRE_FOREVER_S) {
         SAY(rescue->text, "This node has the votes that it needs, and there is no arbiter to tell.");
     } else if (!all_missing_are_named(core, named)) {
-        SAY(rescue->text, "Other nodes are missing too. If all of them are off, run ");
-        rescue_add_command(facts, rescue->text, sizeof(rescue->text));
-        SAY(rescue->text, ".");
+        SAY(rescue->text, "Other nodes are missing too. If all of them are off, run %s.",
+            rescue_command(facts).text);
     } else {
         plan_emergency(facts, member_votes, rescue);
     }

@@ -34,10 +34,10 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
 /* Returns false if a node that would have to be confirmed off is known to run. */
 bool rescue_is_possible(const struct facts *facts);
 
-/* Appends "quorate confirm-off n3 n4", with all the nodes that this one may be waiting for. */
-void rescue_add_command(const struct facts *facts, char *text, size_t size);
+/* Returns "quorate confirm-off n3 n4", with all the nodes that this one may be waiting for. */
+struct words rescue_command(const struct facts *facts);
 
-/* Returns that command for a list of node IDs (common/base/fields.h), where the ring is not known. */
+/* Returns that command for a list of node IDs (common/base/fields.h). */
 struct words rescue_command_for(const struct core_facts *core, const char *ids);
 
 #endif

@@ -8,66 +8,57 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/outages.h"
-#include "quorate/logic/doctor/rescue.h"
 #include "quorate/logic/doctor/way_out.h"
 #include "quorate/logic/words/events.h"
+#include "quorate/logic/words/last_primary.h"
+#include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"
 
+#define FIND_PRIMARY "see \"Find the last primary\" in %s"
+
 /* ---- who is stale ---- */
 
-/* Returns the node list. While corosync is stopped, only the names and IDs in it are valid. */
-static const struct core_facts *find_nodes(const struct facts *facts)
-{
-    return facts->core.state == SOURCE_ABSENT && facts->history != NULL ? &facts->history->core
-                                                                        : &facts->core;
-}
+/* The current nodes, as seen from a node without quorum. */
+struct sides {
+    struct words current;
+    char absent[FIELDS_SIZE]; /* the field "nodes" has the current nodes that are not known to run */
+    struct words apart;       /* the current nodes that reach the arbiter, but are not in this ring */
+    bool has_current_member;
+};
 
 static bool is_stale(const struct facts *facts)
 {
-    return find_nodes(facts)->own_id != 0 && stale_is_node(facts, find_nodes(facts)->own_id);
+    return events_nodes(facts)->own_id != 0 && stale_is_node(facts, events_nodes(facts)->own_id);
 }
 
-static void find_current_nodes(const struct facts *facts, struct sides *sides)
+static bool stale_node_runs(const struct facts *facts)
+{
+    for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
+         node++) {
+        if ((node->is_member || facts_runs_apart(facts, node)) && node->is_configured &&
+            stale_is_node(facts, node->id))
+            return true;
+    }
+    return false;
+}
+
+static struct sides find_sides(const struct facts *facts)
 {
     const char *record = stale_record(facts), *ids = fields_find(record, "current");
-    char absent[FIELDS_SIZE] = "", apart[FIELDS_SIZE] = "";
+    struct sides sides = {.current = words_field(events_nodes(facts), record, "current")};
+    char apart[FIELDS_SIZE] = "";
 
     for (uint32_t id; (id = fields_next_id(&ids)) != 0;) {
         const struct node_facts *node = facts_node(&facts->core, id);
 
         if (node != NULL && node->is_member)
-            sides->has_current_member = true;
-        else if (fields_has_id(facts->device.presence, "connected", id))
-            fields_add_id(apart, "nodes", id);
+            sides.has_current_member = true;
         else
-            fields_add_id(absent, "nodes", id);
+            fields_add_id(fields_has_id(facts->device.presence, "connected", id) ? apart : sides.absent,
+                          "nodes", id);
     }
-    sides->current = words_field(find_nodes(facts), record, "current");
-    sides->absent = words_field(find_nodes(facts), absent, "nodes");
-    sides->apart = words_field(find_nodes(facts), apart, "nodes");
-}
-
-static struct sides find_sides(const struct facts *facts)
-{
-    const struct core_facts *core = find_nodes(facts);
-    const char *record = stale_record(facts);
-    struct sides sides = {.is_stale = is_stale(facts), .is_pair = facts_count_configured(core) <= 2};
-    bool is_stopped = facts->core.state == SOURCE_ABSENT, may_run_stale[FACTS_NODES_MAX] = {false};
-
-    find_current_nodes(facts, &sides);
-    for (uint32_t i = 0; i < core->node_count; i++) {
-        const struct node_facts *node = &core->nodes[i];
-        bool runs = node->is_member || fields_has_id(facts->device.presence, "connected", node->id);
-
-        may_run_stale[i] = (runs || is_stopped) && !fields_has_id(record, "current", node->id);
-    }
-    sides.stale = words_chosen(core, may_run_stale, "and");
-    /* If no node is missing, the current nodes have been removed from the node list. */
-    if (is_stopped || words_missing(core).count == 0)
-        sides.confirm_off = rescue_command_for(core, fields_find(record, "current"));
-    else if (rescue_is_possible(facts))
-        rescue_add_command(facts, sides.confirm_off.text, sizeof(sides.confirm_off.text));
+    sides.apart = words_field(&facts->core, apart, "nodes");
     return sides;
 }
 
@@ -106,14 +97,14 @@ bool start_order_is_unknown(const struct facts *facts)
 }
 
 /* Returns what brings the current nodes into this ring, as a clause such as "start n3 and n4". */
-static struct words bring_back(const struct facts *facts, const struct sides *sides)
+static struct words bring_back(const struct facts *facts, const struct sides *sides, struct words absent)
 {
     struct words clause = {0};
 
-    if (sides->absent.count > 0 && sides->apart.count > 0)
-        SAY(clause.text, "start %s, and fix the network to %s", sides->absent.text, sides->apart.text);
-    else if (sides->absent.count > 0)
-        SAY(clause.text, "start %s", sides->absent.text);
+    if (absent.count > 0 && sides->apart.count > 0)
+        SAY(clause.text, "start %s, and fix the network to %s", absent.text, sides->apart.text);
+    else if (absent.count > 0)
+        SAY(clause.text, "start %s", absent.text);
     else if (sides->apart.count > 0)
         SAY(clause.text, "fix the network to %s", sides->apart.text);
     else if (facts->device.cause.vote == VOTE_UNDECIDED)
@@ -133,6 +124,8 @@ static void say_how_to_go_on(const struct facts *facts, const struct sides *side
 {
     bool may_promote = stale_may_have_promotable(facts);
     const char *current = sides->current.text;
+    struct full_list all_absent = words_all_in_field(&facts->core, sides->absent, "nodes");
+    struct words absent = remedy_name_nodes(f, &all_absent, "the absent current nodes");
 
     if (current_nodes_are_too_few(facts, sides)) {
         if (may_promote)
@@ -144,13 +137,13 @@ static void say_how_to_go_on(const struct facts *facts, const struct sides *side
     } else if (sides->has_current_member) {
         remedy_add(f,
                    "%s had quorum last, so %s. Start other nodes only once the services have fully started.",
-                   current, bring_back(facts, sides).text);
+                   current, bring_back(facts, sides, absent).text);
         if (may_promote)
             remedy_add(f, "%s", stale_order_exceptions(sides->current).text);
     } else if (sides->apart.count == 0) {
-        remedy_add(f, "Switch %s on, or fix the network.", current);
+        remedy_add(f, "Switch %s on, or fix the network.", absent.text);
     } else {
-        remedy_add(f, "To keep the latest data, %s.", bring_back(facts, sides).text);
+        remedy_add(f, "To keep the latest data, %s.", bring_back(facts, sides, absent).text);
     }
     if (!sides->has_current_member)
         remedy_add(f, "Going on without %s loses the latest writes, if any service ran there.", current);
@@ -167,9 +160,9 @@ void start_order_say(const struct facts *facts, struct finding *f)
         remedy_add(f, "The services may be running on %s, without the arbiter.", leased.text);
     if (vote_waits_for_data(&facts->device.cause))
         remedy_add(f, "The wait does not end by itself.");
-    if (stale_may_have_promotable(facts) && sides.stale.count > 0 &&
+    if (stale_may_have_promotable(facts) && stale_node_runs(facts) &&
         !current_nodes_are_too_few(facts, &sides))
-        way_out_say(facts, &sides, f);
+        way_out_say(facts, f);
     else
         say_how_to_go_on(facts, &sides, f);
 }
@@ -177,11 +170,13 @@ void start_order_say(const struct facts *facts, struct finding *f)
 void start_order_say_briefly(const struct facts *facts, struct finding *f)
 {
     const struct sides sides = find_sides(facts);
+    struct words absent = words_field(&facts->core, sides.absent, "nodes");
+    bool is_pair = facts_count_configured(&facts->core) <= 2;
 
-    if (sides.is_stale && vote_waits_for_data(&facts->device.cause))
+    if (is_stale(facts) && vote_waits_for_data(&facts->device.cause))
         SAY(f->short_what, "The arbiter waits for %s, which may have newer data.",
             words_any_in_field(&facts->core, stale_record(facts), "current").text);
-    else if (sides.is_stale)
+    else if (is_stale(facts))
         SAY(f->short_what, "%s may have newer data.", sides.current.text);
     else
         SAY(f->short_what, "%s had quorum last.", sides.current.text);
@@ -189,9 +184,9 @@ void start_order_say_briefly(const struct facts *facts, struct finding *f)
     if (stale_may_have_promotable(facts))
         SAY(f->short_remedy,
             "Before you start %s, run `quorate doctor` here, or an old copy may be promoted.",
-            sides.is_pair && sides.is_stale ? sides.current.text : "another node");
-    else if (sides.absent.count > 0)
-        SAY(f->short_remedy, "Start %s.", sides.absent.text);
+            is_pair && is_stale(facts) ? sides.current.text : "another node");
+    else if (absent.count > 0 && absent.count <= WORDS_LISTED_MAX)
+        SAY(f->short_remedy, "Start %s.", absent.text);
 }
 
 /* ---- a node on which something is stopped ---- */
@@ -203,63 +198,58 @@ bool start_order_keeps_out(const struct facts *facts)
     return facts->core.state == SOURCE_ABSENT || start_order_matters(facts);
 }
 
+/* Returns a clause such as "n2 was the last primary". */
+static struct words was_primary(const struct last_primary *last)
+{
+    struct words clause = last->names;
+
+    SAY(clause.text, clause.count == 1 ? " was the last primary" : " were the last primaries");
+    return clause;
+}
+
 /*
  * States the condition for starting here, on a node that does not know whether its own copy is old. It does
  * not ask which node was the primary: after an unattended failover, people remember the one that crashed.
  */
-static void say_order_as_condition(const char *units, struct finding *f)
+static void say_order_as_condition(const struct facts *facts, const char *units, struct finding *f)
 {
-    remedy_add(f, "The nodes that had quorum last have to start first, or an old copy may be promoted. The "
-                  "status of Quorate's arbiter names them.");
-    remedy_add(f, STALE_AGENTS_THAT_WAIT);
-    remedy_branch(f,
-                  "If the services have fully started on another node, or if this node had quorum last and "
-                  "all nodes that did not are down, run `systemctl start %s` here.",
-                  units);
-    remedy_branch(f, "Otherwise, or if you do not know, follow %s.", words_guide(GUIDE_REPLICATED_DATA).text);
-}
+    const struct last_primary last = last_primary_find(facts);
 
-/* Says when to start Pacemaker in a ring of several nodes. They all have quorum, whatever their data. */
-static void say_start_in_ring(const struct facts *facts, bool everywhere, struct finding *f)
-{
-    remedy_add(f, "If a node may have missed writes, and no node is the primary yet, follow %s.",
-               words_guide(GUIDE_REPLICATED_DATA).text);
-    remedy_add(f, "Otherwise run `systemctl start pacemaker` %s%s.", everywhere ? "on " : "here",
-               everywhere ? words_nodes(&facts->core, facts_is_member).text : "");
-}
-
-void start_order_warn_of_idle_node(const struct facts *facts, struct finding *f)
-{
-    remedy_add(
-        f,
-        "If %s was the primary while this side had no working replica, as in standby or with Pacemaker "
-        "stopped, the data here is old: first read %s.",
-        words_missing(&facts->core).count == 1 ? words_missing(&facts->core).text : "a missing node",
-        words_guide(GUIDE_REPLICATED_DATA).text);
-    remedy_branch(f, "If not:");
+    if (last.place == PRIMARY_AWAITED) {
+        remedy_add(f, "As far as this node has seen, %s, and may have newer data. " STALE_START_ALL,
+                   was_primary(&last).text);
+        way_out_say_keep_out(facts, f);
+        remedy_branch(f, "If the services have fully started on another node, or the last primary is known "
+                         "to be dead,");
+    } else {
+        remedy_add(f, "The nodes that had quorum last have to start first, or an old copy may be promoted. "
+                      "The status of Quorate's arbiter names them.");
+        remedy_add(f, "%s", stale_order_exceptions((struct words){"this node", 1}).text);
+        way_out_say_keep_out(facts, f);
+        remedy_branch(f, "If the services have fully started on another node, if `quorate` there asks for "
+                         "this node, or if this node has to start first and all that do not are down,");
+    }
+    remedy_add(f, "run `systemctl start %s` here.", units);
 }
 
 void start_order_say_start_node(const struct facts *facts, struct finding *f)
 {
-    struct words units = node_units(facts);
+    struct words units = way_out_units(facts);
 
     if (start_order_keeps_out(facts)) {
-        const struct sides sides = find_sides(facts);
+        struct words current = find_sides(facts).current;
 
-        remedy_add(f,
-                   "%s may have newer data. So this node must stay out until the services have fully started "
-                   "there.",
-                   sides.current.text);
-        way_out_say(facts, &sides, f);
+        remedy_add(f, "%s may have newer data.", current.text);
+        way_out_say(facts, f);
         SAY(f->short_remedy, "%s may have newer data. Before you start anything, run `quorate doctor` here.",
-            sides.current.text);
+            current.text);
         return;
     }
     /* The steps for removing a node disable its units. */
     if (facts->device_unit.known && facts->core_is_manual && !facts->device_unit.starts_at_boot)
         remedy_add(f, "If you are removing this node from the cluster, leave it stopped. If not:");
     if (stale_may_have_promotable(facts)) {
-        say_order_as_condition(units.text, f);
+        say_order_as_condition(facts, units.text, f);
         SAY(f->short_remedy,
             "Before you start it, run `quorate doctor` here, or an old copy may be promoted.");
     } else {
@@ -279,20 +269,25 @@ void start_order_say_start_manager(const struct facts *facts, bool everywhere, s
             "steps.",
             find_sides(facts).current.text);
     } else if (stale_may_have_promotable(facts) && !facts->core.quorate) {
-        say_order_as_condition("pacemaker", f);
-    } else if (stale_may_have_promotable(facts) && members.count > 1) {
-        say_start_in_ring(facts, everywhere, f);
+        say_order_as_condition(facts, "pacemaker", f);
     } else {
-        if (start_order_holds_any_back(facts))
-            start_order_warn_of_idle_node(facts, f);
+        start_order_say_before_takeover(facts, f);
         if (everywhere)
-            remedy_add(f, "Run `systemctl start pacemaker` on %s.", members.text);
+            remedy_add(f, "Run `systemctl start pacemaker` on %s.",
+                       members.count > WORDS_LISTED_MAX ? "each node that is online" : members.text);
         else
             remedy_add(f, "Run `systemctl start pacemaker`.");
     }
 }
 
 /* ---- a node with quorum ---- */
+
+/* A probe that merely fails is no reason to keep a node out, unless data is known to be replicated. */
+static bool may_promote(const struct facts *facts)
+{
+    return facts->services.has_promotable || stale_has_hidden_copies(facts) ||
+           (stale_may_have_promotable(facts) && stale_rule_is_in_force(facts));
+}
 
 bool start_order_suspects(const struct facts *facts, const struct node_facts *node)
 {
@@ -301,23 +296,112 @@ bool start_order_suspects(const struct facts *facts, const struct node_facts *no
         !stale_is_node(facts, node->id) &&
         (stale_rule_is_in_force(facts) || fields_find(facts->device.presence, "current") != NULL);
 
-    /* A probe that merely fails is no reason to keep a node out, unless data is known to be replicated. */
-    bool may_promote = facts->services.has_promotable || stale_has_hidden_copies(facts) ||
-                       (stale_may_have_promotable(facts) && stale_rule_is_in_force(facts));
-
-    return may_promote && !is_current;
+    return may_promote(facts) && !is_current;
 }
 
-bool start_order_holds_back(const struct facts *facts, const struct node_facts *node)
+/*
+ * If the last primary is unknown, even a node that the arbiter takes for current stays out: it had quorum a
+ * moment ago, but perhaps no data for hours.
+ */
+enum rejoin start_order_of(const struct facts *facts, const struct node_facts *node)
 {
-    return start_order_suspects(facts, node) && !outages_have_primary(facts);
+    struct last_primary last;
+
+    if (!may_promote(facts) || outages_have_primary(facts))
+        return REJOIN_NOW;
+    last = last_primary_find(facts);
+    if (last.place == PRIMARY_AWAITED && last.is_node[node - facts->core.nodes])
+        return REJOIN_FIRST;
+    return last.place == PRIMARY_UNKNOWN || start_order_suspects(facts, node) ? REJOIN_LATER : REJOIN_NOW;
 }
 
 bool start_order_holds_any_back(const struct facts *facts)
 {
-    for (uint32_t i = 0; i < facts->core.node_count; i++) {
-        if (facts_is_missing(&facts->core.nodes[i]) && start_order_holds_back(facts, &facts->core.nodes[i]))
+    for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
+         node++) {
+        if (facts_is_missing(node) && start_order_of(facts, node) == REJOIN_LATER)
             return true;
     }
     return false;
+}
+
+void start_order_say_stay_out(const struct facts *facts, struct finding *f)
+{
+    const struct last_primary last = last_primary_find(facts);
+    const char *name = f->subject.name;
+
+    if (last.place == PRIMARY_UNKNOWN) {
+        remedy_add(f,
+                   "It is unknown which node has the latest data. Keep %s out until the services have "
+                   "fully started, or you have found the last primary: " FIND_PRIMARY ". " STALE_START_ALL,
+                   name, words_guide(GUIDE_REPLICATED_DATA).text);
+        SAY(f->short_remedy, "Before you start %s, run `quorate doctor` here.", name);
+        return;
+    }
+    if (last.place == PRIMARY_HERE)
+        remedy_add(f, "%s may have missed writes, because this side was the primary after it had left.",
+                   name);
+    else if (last.place == PRIMARY_REPLACED)
+        remedy_add(f, "This side is taking over from %s.", last.names.text);
+    remedy_add(f,
+               "Unless you use " STALE_AGENTS_THAT_WAIT
+               ", %s must stay out until the services have fully started. With those, start all nodes.",
+               name);
+    if (last.place == PRIMARY_REPLACED)
+        remedy_add(f, "If this side may have had no working replica, as after a failure, first read %s.",
+                   words_guide(GUIDE_REPLICATED_DATA).text);
+    remedy_add(f, "If the services have failed, or are stopped on purpose, `crm_mon -1rf` shows that.");
+    SAY(f->short_remedy,
+        "Unless you use " STALE_AGENTS_THAT_WAIT ", keep %s out until the services have fully started.",
+        name);
+}
+
+/* Begins the remedy with the safe branch, and ends with the condition for the other one. */
+static void say_primary_first(const struct last_primary *last, struct finding *f)
+{
+    const char *names = last->names.text;
+
+    remedy_add(f,
+               "%s, and may have newer data. Bring %s back first. Leave this side idle until the services "
+               "have fully started there. " STALE_START_ALL,
+               was_primary(last).text, names);
+    remedy_branch(f, "If %s %s known to be dead, you can give up the writes that this side lacks:", names,
+                  last->names.count == 1 ? "is" : "are");
+    SAY(f->short_remedy, "%s. Bring %s back before you let this side take over.", was_primary(last).text,
+        names);
+}
+
+void start_order_say_come_first(const struct facts *facts, struct finding *f)
+{
+    const struct last_primary last = last_primary_find(facts);
+    const struct services_node *own = services_node(facts, facts_node(&facts->core, facts->core.own_id));
+
+    say_primary_first(&last, f);
+    if (own != NULL && own->reason == REASON_STANDBY)
+        remedy_add(f, "Run `crm_standby -D -N %s`.", shell_word(own->name).text);
+    else
+        remedy_add(f, "Run `systemctl start pacemaker` here.");
+}
+
+void start_order_say_before_takeover(const struct facts *facts, struct finding *f)
+{
+    bool has_missing = words_missing(&facts->core).count > 0;
+    bool is_alone = facts_count_nodes(&facts->core, facts_is_member) == 1;
+    struct last_primary last;
+
+    if (!stale_may_have_promotable(facts) || outages_have_primary(facts) || (is_alone && !has_missing))
+        return;
+    last = last_primary_find(facts);
+    if (has_missing && last.place == PRIMARY_AWAITED) {
+        say_primary_first(&last, f);
+    } else if (has_missing && last.place == PRIMARY_UNKNOWN) {
+        remedy_add(f, "It is unknown which node has the latest data. First " FIND_PRIMARY ".",
+                   words_guide(GUIDE_REPLICATED_DATA).text);
+        remedy_branch(f, "If the last primary is on this side, or is known to be dead:");
+    } else if (!is_alone) {
+        /* The members all have quorum, whatever their data. */
+        remedy_add(f, "If a node may have missed writes, and no node is the primary yet, follow %s.",
+                   words_guide(GUIDE_REPLICATED_DATA).text);
+        remedy_branch(f, "If not:");
+    }
 }

@@ -41,16 +41,27 @@ void start_order_say_start_manager(const struct facts *facts, bool everywhere, s
 /* Returns whether this other node may have an old copy, which could be promoted if the services restart. */
 bool start_order_suspects(const struct facts *facts, const struct node_facts *node);
 
-/* Returns whether that holds, and the services have not fully started, so that the node must stay out. */
-bool start_order_holds_back(const struct facts *facts, const struct node_facts *node);
+/*
+ * When a missing node may come back. Its data may be the newest (last_primary.h), whatever the arbiter says.
+ */
+enum rejoin {
+    REJOIN_NOW,
+    REJOIN_FIRST, /* the node was the last primary, and this side has to stay idle until it is back */
+    REJOIN_LATER  /* the node has to stay out, because the services have not fully started */
+};
 
-/* Returns whether a missing node must stay out. */
+enum rejoin start_order_of(const struct facts *facts, const struct node_facts *node);
+
+/* Returns whether that is REJOIN_LATER for any missing node. */
 bool start_order_holds_any_back(const struct facts *facts);
 
+/* These add the advice for REJOIN_FIRST and for REJOIN_LATER. The node is the finding's subject. */
+void start_order_say_come_first(const struct facts *facts, struct finding *f);
+void start_order_say_stay_out(const struct facts *facts, struct finding *f);
+
 /*
- * Adds the condition for any advice that lets Pacemaker promote on this side while a node is held back. The
- * arbiter knows only who had quorum, and a node can have had quorum without receiving any data.
+ * Adds the condition, if there is one, for the caller's next advice, which lets Pacemaker promote a member.
  */
-void start_order_warn_of_idle_node(const struct facts *facts, struct finding *f);
+void start_order_say_before_takeover(const struct facts *facts, struct finding *f);
 
 #endif

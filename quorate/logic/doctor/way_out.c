@@ -1,191 +1,161 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The administrator may ask again after any step, and even after a reboot. So the list is valid from any
- * point on, and leaves out the steps that this node is known to have behind it.
+ * The administrator may ask again after any step, even after a reboot, and the page redraws the list while
+ * it is being read. So the steps and their numbers depend only on the configuration and on who is stale, and
+ * each step may be repeated. None is left out because it seems done: a unit that is disabled and does not run
+ * may still have a start in systemd's queue, which only a stop cancels.
  *
  * The choice never asks whether the current nodes can be started. Trying that beside a running stale node is
- * what loses the data. Instead, the list ends with what to do if they turn out to be dead.
+ * what loses the data.
  */
 #include "quorate/logic/doctor/way_out.h"
 
-#include <stdio.h>
 #include <string.h>
 
+#include "quorate/logic/doctor/rescue.h"
+#include "quorate/logic/words/events.h"
 #include "quorate/logic/words/stale.h"
 
-/* A longer list of names is not repeated in every step, so that the last steps still fit into the remedy. */
-#define NAMES_MAX 60
-#define UNITS_TO_STOP "pacemaker corosync corosync-qdevice"
-#define UNITS_TO_START "corosync corosync-qdevice pacemaker"
+/* The parts of the steps. */
+struct way_out {
+    struct words current, stale;
+    struct words units;
+    bool has_pacemaker;
+};
 
-static bool is_only_here(const struct sides *sides)
+/* ---- the units ---- */
+
+/* The unit's file counts too, because a probe that fails names no manager. */
+static bool has_pacemaker(const struct facts *facts)
 {
-    return sides->is_stale && sides->stale.count == 1;
+    return strcmp(facts->services.manager, "Pacemaker") == 0 ||
+           (facts->has_pacemaker_unit && stale_may_have_promotable(facts));
 }
 
-/* Returns where a step for the stale nodes is done, as the beginning of a sentence. */
-static struct words on_stale_nodes(const struct sides *sides)
+static const char *quorum_units(const struct facts *facts)
 {
-    struct words where = {0};
-
-    if (is_only_here(sides))
-        SAY(where.text, "Here");
-    else
-        SAY(where.text, "On %s", sides->stale.text);
-    return where;
+    return facts_device_is_configured(facts) ? "corosync corosync-qdevice" : "corosync";
 }
 
-static bool is_stopped(const struct facts *facts)
+struct words way_out_units(const struct facts *facts)
 {
-    return facts->core.state == SOURCE_ABSENT;
+    struct words units = {0};
+
+    SAY(units.text, "%s%s", quorum_units(facts), has_pacemaker(facts) ? " pacemaker" : "");
+    return units;
 }
 
-static bool may_start_at_boot(const struct facts *facts)
+/* ---- the two branches ---- */
+
+static void say_enable(const struct way_out *way, struct finding *f)
 {
-    return !facts->device_unit.known || !facts->core_is_manual || facts->device_unit.starts_at_boot;
+    remedy_step(f, "If the cluster should start at boot, run `systemctl enable %s` on %s.", way->units.text,
+                way->stale.text);
 }
-
-static void say_enable_again(const struct sides *sides, struct finding *f)
-{
-    remedy_step(f, "%s, enable the units that were enabled before. For all three, run `systemctl enable %s`.",
-                on_stale_nodes(sides).text, UNITS_TO_STOP);
-}
-
-/* ---- the current nodes are dead ---- */
-
-/* Returns whether the daemons that `quorate confirm-off` needs are running. */
-static bool can_confirm_now(const struct facts *facts)
-{
-    return !is_stopped(facts) && facts->device.state != SOURCE_ABSENT;
-}
-
-static void say_if_known_dead(const struct facts *facts, const struct sides *sides, struct finding *f)
-{
-    bool is_one = sides->current.count == 1;
-
-    remedy_branch(f, "If %s %s known to be dead, you can give up what %s written alone.", sides->current.text,
-                  is_one ? "is" : "are", is_one ? "it has" : "they have");
-    remedy_add(f, "Only if you have seen for yourself that %s off, run `%s` on this node.",
-               sides->is_pair ? "it is" : "every node in this command is", sides->confirm_off.text);
-    if (facts->services.is_stopped)
-        remedy_add(f, "Then run `systemctl start pacemaker` here.");
-}
-
-/* Pacemaker starts last, because without quorum it may fence its own node before the command can be typed. */
-static void say_if_found_dead(const struct facts *facts, const struct sides *sides, struct finding *f)
-{
-    struct words where = on_stale_nodes(sides);
-    bool is_one = sides->current.count == 1;
-
-    if (!can_confirm_now(facts))
-        remedy_branch(f, "If %s %s known to be dead, or then %s not start at all,", sides->current.text,
-                      is_one ? "is" : "are", is_one ? "does" : "do");
-    else
-        remedy_branch(f, "If %s then %s not start at all,", sides->current.text, is_one ? "does" : "do");
-    remedy_add(f, "you can give up what %s written alone:", is_one ? "it has" : "they have");
-    remedy_step(f, "See for yourself that %s switched off.",
-                sides->is_pair ? "it is" : "every node in the command of step 3 is");
-    remedy_step(f, "%s, run `systemctl start corosync corosync-qdevice`.", where.text);
-    remedy_step(f, "Here, run `%s`.", sides->confirm_off.text);
-    remedy_step(f, "Once this node has quorum, run `systemctl start pacemaker` %s.",
-                is_only_here(sides) ? "here" : "on the nodes of step 2");
-    say_enable_again(sides, f);
-}
-
-/* ---- the current nodes start first ---- */
 
 /*
  * The units are disabled before they are stopped. Pacemaker fences its own node if a stop fails, and a
  * current node fences the stale one when it starts. The stale node would then boot and rejoin. The sync makes
  * sure that the change survives if fencing cuts the power.
  */
-static void say_how_to_keep_out(const struct facts *facts, const struct sides *sides, struct finding *f)
+static void say_safe_steps(const struct way_out *way, struct finding *f)
 {
-    struct words where = on_stale_nodes(sides);
+    const char *current = way->current.text, *stale = way->stale.text, *units = way->units.text;
 
-    if (!is_only_here(sides) || may_start_at_boot(facts)) {
-        remedy_step(f, "%s, note which units are enabled: `systemctl is-enabled " UNITS_TO_STOP "`.",
-                    where.text);
-        remedy_step(f, "%s, run `systemctl disable " UNITS_TO_STOP " && sync`.", where.text);
+    remedy_step(f, "On %s, run `systemctl disable %s && sync`.", stale, units);
+    remedy_step(f, "On %s, run `systemctl stop %s`.", stale, units);
+    remedy_step(f, "Switch %s on.", current);
+    remedy_step(f, "On %s, run `systemctl start %s`.", current, units);
+    remedy_step(f, "On %s, wait until `quorate` says that the services have fully started.", current);
+    if (way->current.count > 1)
+        SAY(f->remedy.text, " If those nodes do not reach each other, fix the network.");
+    if (way->has_pacemaker)
+        SAY(f->remedy.text, " If a service fails, repair what `crm_mon -1rf` shows.");
+    remedy_step(
+        f,
+        "If %s crashed as the primary, save its data, check the data on %s, and only then rebuild its copy.",
+        way->stale.count == 1 ? stale : "a stale node", current);
+    remedy_step(f, "On %s, run `systemctl start %s`.", stale, units);
+    say_enable(way, f);
+}
+
+/* Pacemaker starts last, because without quorum it may fence its own node before the command can be typed. */
+static void say_how_to_give_up(const struct facts *facts, const struct way_out *way, struct finding *f)
+{
+    const char *ids = fields_find(stale_record(facts), "current"), *stale = way->stale.text;
+    bool is_one = way->current.count == 1;
+
+    remedy_branch(f, "\nIf %s %s known to be dead, you can give up what %s written alone:", way->current.text,
+                  is_one ? "is" : "are", is_one ? "it has" : "they have");
+    remedy_step(f, "See for yourself that %s switched off.", is_one ? "it is" : "each of them is");
+    remedy_step(f, "On %s, run `systemctl start %s`.", stale, quorum_units(facts));
+    remedy_step(f, "On %s, run `%s`.", way->stale.count == 1 ? stale : "one of those nodes",
+                rescue_command_for(events_nodes(facts), ids).text);
+    if (way->has_pacemaker)
+        remedy_step(f, "Once there is quorum, run `systemctl start pacemaker` on %s.", stale);
+    say_enable(way, f);
+}
+
+/* ---- the whole ---- */
+
+static void name_sides(const struct facts *facts, struct way_out *way, struct finding *f)
+{
+    const struct core_facts *core = events_nodes(facts);
+    struct full_list current = words_all_in_field(core, stale_record(facts), "current"), stale = {0};
+
+    for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
+        if (node->is_configured && stale_is_node(facts, node->id))
+            words_full_list_add(&stale, node->id, node->name);
     }
-    if (!is_only_here(sides) || !is_stopped(facts))
-        remedy_step(f, "%s, run `systemctl stop " UNITS_TO_STOP "`.", where.text);
+    way->current = remedy_name_nodes(f, &current, "the current nodes");
+    way->stale = remedy_name_nodes(f, &stale, "the stale nodes");
 }
 
-static void say_how_to_start_current(const struct sides *sides, struct finding *f)
+static bool current_node_runs(const struct facts *facts)
 {
-    if (sides->absent.count > 0) {
-        remedy_step(f, "Switch %s on.", sides->absent.text);
-        remedy_step(f, "On %s, run `systemctl start " UNITS_TO_START "`.", sides->absent.text);
+    const char *ids = fields_find(stale_record(facts), "current");
+
+    for (uint32_t id; (id = fields_next_id(&ids)) != 0;) {
+        const struct node_facts *node = facts_node(&facts->core, id);
+
+        if ((node != NULL && node->is_member) || fields_has_id(facts->device.presence, "connected", id))
+            return true;
     }
-    if (sides->apart.count > 0)
-        remedy_step(f, "Fix the network to %s.", sides->apart.text);
-    remedy_step(f,
-                "On %s, wait until the services have fully started, as `quorate` there will tell you. If "
-                "they do not, "
-                "repair what `crm_mon -1rf` shows.",
-                sides->current.text);
+    return false;
 }
 
-static void say_how_to_rejoin(const struct sides *sides, struct finding *f)
+void way_out_say(const struct facts *facts, struct finding *f)
 {
-    struct words where = on_stale_nodes(sides);
+    struct way_out way = {.units = way_out_units(facts), .has_pacemaker = has_pacemaker(facts)};
+    bool may_be_dead = !current_node_runs(facts), is_one;
 
-    remedy_step(f,
-                "If %s crashed as the primary, save its data, check the data on %s, and only then rebuild "
-                "the old copy.",
-                is_only_here(sides) ? "this node" : "a stale node", sides->current.text);
-    remedy_step(f, "%s, run `systemctl start " UNITS_TO_START "`.", where.text);
-    say_enable_again(sides, f);
-}
-
-/* Begins the list. A condition such as "before you switch n2 on" must be read before any step. */
-static void say_otherwise(const struct facts *facts, const struct sides *sides, struct finding *f)
-{
-    const char *stale = is_only_here(sides) ? "this node" : sides->stale.text;
-
-    if (is_stopped(facts) || sides->absent.count == 0)
-        remedy_branch(f,
-                      "Otherwise keep %s out of the cluster for now, or an old copy may be promoted:", stale);
+    name_sides(facts, &way, f);
+    is_one = way.current.count == 1;
+    if (may_be_dead)
+        remedy_branch(f, "Unless %s %s known to be dead, %s to start first, or an old copy may be promoted.",
+                      way.current.text, is_one ? "is" : "are", is_one ? "it has" : "they have");
     else
-        remedy_branch(f,
-                      "Otherwise, before you switch %s on, take %s out of the cluster, or an old copy may be "
-                      "promoted:",
-                      sides->absent.text, stale);
+        remedy_branch(f, "The services have to start on %s first, or an old copy may be promoted.",
+                      way.current.text);
+    remedy_add(f, "%s", stale_order_exceptions(way.current).text);
+    if (way.stale.count > 1)
+        remedy_add(f, "Otherwise leave any stale node that is off alone until step 7:");
+    else
+        remedy_add(f, "Otherwise:");
+    say_safe_steps(&way, f);
+    if (may_be_dead)
+        say_how_to_give_up(facts, &way, f);
 }
 
-/* Replaces a long list of names with a label, after saying once what that label stands for. */
-static void abbreviate(struct words *names, const char *label, struct finding *f)
+void way_out_say_keep_out(const struct facts *facts, struct finding *f)
 {
-    if (names->count < 2 || strlen(names->text) <= NAMES_MAX)
-        return;
-    remedy_add(f, "Below, %s are %s.", label, names->text);
-    snprintf(names->text, sizeof(names->text), "%s", label);
-}
+    struct words units = way_out_units(facts);
 
-void way_out_say(const struct facts *facts, const struct sides *named, struct finding *f)
-{
-    struct sides brief = *named;
-    const struct sides *sides = &brief;
-    bool can_give_up = sides->confirm_off.text[0] != '\0' && sides->is_stale && !sides->has_current_member;
-
-    abbreviate(&brief.current, "the current nodes", f);
-    if (brief.absent.count == brief.current.count)
-        brief.absent = brief.current;
-    abbreviate(&brief.absent, "the absent nodes", f);
-    abbreviate(&brief.stale, "the stale nodes", f);
-    if (can_give_up && can_confirm_now(facts))
-        say_if_known_dead(facts, sides, f);
-    remedy_branch(f, "%s", stale_order_exceptions(sides->current).text);
-    say_otherwise(facts, sides, f);
-    say_how_to_keep_out(facts, sides, f);
-    say_how_to_start_current(sides, f);
-    say_how_to_rejoin(sides, f);
-    if (can_give_up)
-        say_if_found_dead(facts, sides, f);
-    else if (sides->confirm_off.text[0] != '\0')
-        remedy_add(f,
-                   "Only if you have seen for yourself that every node in this command is off, run `%s` on "
-                   "this node.",
-                   sides->confirm_off.text);
+    remedy_branch(
+        f,
+        "If another node has to start first, or you do not know, run `systemctl disable %s && sync` "
+        "here, and then `systemctl stop %s`, even if nothing runs yet. Then follow %s.",
+        units.text, units.text, words_guide(GUIDE_REPLICATED_DATA).text);
+    remedy_add(f, "If the cluster should start at boot, run `systemctl enable %s` here once it has rejoined.",
+               units.text);
 }

@@ -8,19 +8,13 @@
 
 #include "quorate/logic/doctor/finding.h"
 
-/* Which nodes have to start first, and which have to stay out until then. */
-struct sides {
-    struct words current;
-    struct words absent;      /* the current nodes that are not known to run */
-    struct words apart;       /* the current nodes that reach the arbiter, but are not in this ring */
-    struct words stale;       /* the stale nodes that run or, if corosync is stopped here, may run */
-    struct words confirm_off; /* the command that gives up the current nodes, or "" if one is known to run */
-    bool has_current_member;
-    bool is_stale; /* this node is stale */
-    bool is_pair;
-};
+/* Returns the systemd units that make this host a working node: "corosync corosync-qdevice pacemaker". */
+struct words way_out_units(const struct facts *facts);
 
-/* Adds the choice and the steps that remain to the remedy. `named->stale` must not be empty. */
-void way_out_say(const struct facts *facts, const struct sides *named, struct finding *f);
+/* Adds the choice and the steps to the remedy. stale_record() must name the current nodes. */
+void way_out_say(const struct facts *facts, struct finding *f);
+
+/* Adds how to keep this node out for now, if it is not known whether it is stale. */
+void way_out_say_keep_out(const struct facts *facts, struct finding *f);
 
 #endif

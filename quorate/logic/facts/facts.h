@@ -509,6 +509,7 @@ struct facts {
     bool core_is_manual; /* systemd does not start corosync at boot */
     /* This host has systemd, which does not start Pacemaker at boot. */
     bool pacemaker_is_manual;
+    bool has_pacemaker_unit; /* Pacemaker's unit is installed */
     struct change_facts change;
     struct notify_facts notify;
     struct services_report services;
@@ -535,7 +536,7 @@ struct facts {
     char logged_wait[FIELDS_SIZE];
     /* The events from the local arbiter's decision log. It is NULL except in `quorate serve`. */
     const struct history *arbiter_history;
-    /* This is NULL unless the command shows the services' history. */
+    /* This is NULL unless the command shows the services' history, or last_primary_matters(). */
     const struct service_history *service_history;
     uint32_t silenced_count;
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* see findings_silence_key() */

@@ -64,7 +64,7 @@ static size_t sentence_length(const char *text)
 
     for (bool is_command = false; text[length] != '\0'; length++) {
         is_command ^= text[length] == WORDS_MARK;
-        if (!is_command && text[length] == '.' && text[length + 1] == ' ')
+        if (!is_command && text[length] == '.' && (text[length + 1] == ' ' || text[length + 1] == '\n'))
             return length + 1;
     }
     return length;

@@ -97,6 +97,23 @@ const struct event *events_latest(const struct history *history, enum event_kind
     return NULL;
 }
 
+/* Returns the node's index in history->absences, or absence_count. */
+static uint32_t find_absence(const struct history *history, uint32_t node_id)
+{
+    uint32_t i = 0;
+
+    while (i < history->absence_count && history->absences[i].id != node_id)
+        i++;
+    return i;
+}
+
+int64_t events_missing_since_ms(const struct history *history, uint32_t node_id)
+{
+    uint32_t i = find_absence(history, node_id);
+
+    return i < history->absence_count ? history->absences[i].since_ms : history->first_ring_ms;
+}
+
 uint64_t events_first_of_day(const struct history *history, int64_t now_s)
 {
     uint64_t number = history->count > EVENTS_MAX ? history->count - EVENTS_MAX : 0;
@@ -166,6 +183,12 @@ void events_name_nodes_by_conf(struct history *history, const char *text, size_t
         if (strcspn(node.name, ".") == length && strncmp(node.name, host, length) == 0)
             core->own_id = node.id;
     }
+}
+
+const struct core_facts *events_nodes(const struct facts *facts)
+{
+    return facts->core.state == SOURCE_ABSENT && facts->history != NULL ? &facts->history->core
+                                                                        : &facts->core;
 }
 
 const char *events_own_name(const struct history *history)
@@ -328,6 +351,27 @@ static void add_member_event(struct history *history, int64_t time_ms, uint32_t 
     left->ring_change_ms = history->core.ring.token_ms + history->core.ring.consensus_ms;
 }
 
+/* Unlike the events, this also covers the first ring after a boot or a gap. */
+static void note_absences(struct history *history, int64_t time_ms, const uint32_t *members, uint32_t count)
+{
+    if (history->first_ring_ms == 0)
+        history->first_ring_ms = time_ms;
+    for (uint32_t i = 0; i < history->absence_count; i++) {
+        if (history->absences[i].since_ms == 0)
+            history->absences[i].since_ms = time_ms;
+    }
+    for (const uint32_t *id = members; id < members + count; id++) {
+        uint32_t i = find_absence(history, *id);
+
+        if (i == history->absence_count && i < FACTS_NODES_MAX)
+            history->absence_count++;
+        if (i < history->absence_count)
+            history->absences[i] = (struct absence_record){.id = *id};
+        if (fields_has_id(history->unmet_wait, "current", *id))
+            history->unmet_wait[0] = '\0';
+    }
+}
+
 static void read_members(struct history *history, int64_t time_ms, const char *text)
 {
     uint32_t ids[FACTS_NODES_MAX], count = 0;
@@ -348,6 +392,7 @@ static void read_members(struct history *history, int64_t time_ms, const char *t
         if (!contains(history->members, history->member_count, ids[i]))
             add_member_event(history, time_ms, ids[i], true);
     }
+    note_absences(history, time_ms, ids, count);
     memcpy(history->members, ids, count * sizeof(ids[0]));
     history->member_count = count;
     history->had_neighbours = count > 1;
@@ -405,8 +450,10 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
         explain_vote(&why, history->vote_cause);
         history->device_was_stopped = why.vote == VOTE_STOPPED;
     }
-    if (vote_waits_for_data(&why))
+    if (vote_waits_for_data(&why)) {
         memcpy(history->stale_wait, why.line, sizeof(history->stale_wait));
+        memcpy(history->unmet_wait, why.line, sizeof(history->unmet_wait));
+    }
     if (arbiter_was_stopped)
         snprintf(history->vote_cause, sizeof(history->vote_cause), "The arbiter was stopped.");
     loss = latest_loss(history, &history->vote);
@@ -420,6 +467,22 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
         explain_quorum(history, quorum_loss);
 }
 
+/* Returns the event of this kind that belongs to the same change, or NULL. */
+static struct event *find_same_change(struct history *history, int64_t time_ms, enum event_kind kind)
+{
+    for (uint64_t i = history->count - 1; is_same_change(events_get(history, i), time_ms); i--) {
+        if (events_get(history, i)->kind == kind)
+            return &history->ring[i % EVENTS_MAX];
+    }
+    return NULL;
+}
+
+static void say_newer_data(struct words newer, struct event *vote)
+{
+    if (newer.count > 0 && vote->cause[0] == '\0')
+        SAY(vote->cause, "It got the vote although %s may have newer data.", newer.text);
+}
+
 /*
  * Records that an administrator forced the vote. The node counts as not having the arbiter's vote, so no loss
  * is reported when the forced vote ends.
@@ -427,27 +490,27 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
 static void read_vote_forced(struct history *history, int64_t time_ms)
 {
     const char *name = events_own_name(history);
-
     /* The recorder may already have logged this vote as granted by the arbiter. If so, correct that event. */
-    for (uint64_t i = history->count - 1; is_same_change(events_get(history, i), time_ms); i--) {
-        struct event *event = &history->ring[i % EVENTS_MAX];
+    struct event *event = find_same_change(history, time_ms, EVENT_VOTE_GRANTED);
 
-        if (!history->vote_is_forced && event->kind == EVENT_VOTE_GRANTED) {
-            event->kind = EVENT_VOTE_FORCED;
-            snprintf(event->text, sizeof(event->text), FORCED_TEXT, name);
-            history->vote_is_forced = true;
-        }
+    if (!history->vote_is_forced) {
+        if (event == NULL)
+            event = events_add(history, time_ms, EVENT_VOTE_FORCED, name, FORCED_TEXT, name);
+        event->kind = EVENT_VOTE_FORCED;
+        snprintf(event->text, sizeof(event->text), FORCED_TEXT, name);
+        say_newer_data(words_field(&history->core, history->unmet_wait, "current"), event);
     }
-    if (!history->vote_is_forced)
-        events_add(history, time_ms, EVENT_VOTE_FORCED, name, FORCED_TEXT, name);
     history->vote_is_forced = true;
     history->vote.state = POSSESSION_LACKING;
 }
 
+/* Handles a "vote 1" line. The recorder may log the vote first, and the device's line then adds the cause. */
 static void read_vote_granted(struct history *history, int64_t time_ms, const char *line)
 {
     const struct cause why = cause_read(line);
     const char *name = events_own_name(history);
+    struct words newer = words_field(&history->core, why.line, "newer");
+    struct event *event = find_same_change(history, time_ms, EVENT_VOTE_GRANTED);
     char after[48];
 
     if (why.vote == VOTE_FORCED) {
@@ -456,11 +519,15 @@ static void read_vote_granted(struct history *history, int64_t time_ms, const ch
     }
     if (history->vote_is_forced && line[0] == '\0')
         return;
-    if (history->vote.state == POSSESSION_LACKING) {
+    if (history->vote.state == POSSESSION_LACKING || (newer.count > 0 && event == NULL)) {
         say_how_long(latest_loss(history, &history->vote), time_ms, after);
-        events_add(history, time_ms, EVENT_VOTE_GRANTED, name, "%s got the arbiter's vote%s%s.", name,
-                   history->vote.loss != 0 ? " back" : "", after);
+        event = events_add(history, time_ms, EVENT_VOTE_GRANTED, name, "%s got the arbiter's vote%s%s.", name,
+                           history->vote.loss != 0 ? " back" : "", after);
     }
+    if (event != NULL)
+        say_newer_data(newer, event);
+    if (line[0] != '\0')
+        history->unmet_wait[0] = '\0';
     history->vote_is_forced = false;
     history->vote.state = POSSESSION_HELD;
     history->device_was_stopped = false;

@@ -116,6 +116,11 @@ struct history {
     struct q_buf *evicted;
 
     /* The remaining fields are private to events.c and polled.c. */
+    /*
+     * Like stale_wait, but it lasts until a current node joins or the arbiter votes, even if quorum is
+     * forced.
+     */
+    char unmet_wait[FIELDS_SIZE];
     /* The latest line that named the sides of a split, and its time. */
     char sides[FIELDS_SIZE];
     int64_t sides_ms;
@@ -139,6 +144,13 @@ struct history {
     bool lost_in_gap;
     uint32_t member_count; /* 0 if the members are not known */
     uint32_t members[FACTS_NODES_MAX];
+    /* The nodes that were in any ring on record. `since_ms` is 0 for those of the latest ring. */
+    struct absence_record {
+        uint32_t id;
+        int64_t since_ms;
+    } absences[FACTS_NODES_MAX];
+    uint32_t absence_count;
+    int64_t first_ring_ms;
     /*
      * When corosync last answered a poll, and when the arbiter was last compared. Each is 0 until that first
      * happens.
@@ -185,6 +197,9 @@ __attribute__((format(printf, 5, 6))) struct event *events_add(struct history *h
                                                                enum event_kind kind, const char *node,
                                                                const char *format, ...);
 
+/* Returns the node list. While corosync is stopped, it is the history's, with only names and IDs valid. */
+const struct core_facts *events_nodes(const struct facts *facts);
+
 /* Returns the name of this node, or "This node". */
 const char *events_own_name(const struct history *history);
 
@@ -196,6 +211,12 @@ const struct event *events_recall(const struct history *history, uint64_t number
 
 /* Returns the latest event of this kind about a node, or NULL. `history` may be NULL. */
 const struct event *events_latest(const struct history *history, enum event_kind kind, uint32_t node_id);
+
+/*
+ * Returns since when a node has been in none of this node's rings, across reboots. Returns 0 if the node is
+ * in the latest ring on record, or there is none.
+ */
+int64_t events_missing_since_ms(const struct history *history, uint32_t node_id);
 
 /* Returns the number of the first event of the last 24 hours; history->count if there is none. */
 uint64_t events_first_of_day(const struct history *history, int64_t now_s);

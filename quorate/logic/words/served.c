@@ -150,15 +150,22 @@ struct words served_voting(const struct cluster_facts *cluster)
     return name_nodes(cluster, is_voting);
 }
 
+static struct full_list list_field(const struct cluster_facts *cluster, const char *fields, const char *key)
+{
+    const char *ids = fields_find(fields, key);
+    struct full_list list = {0};
+
+    for (uint32_t id; (id = fields_next_id(&ids)) != 0;)
+        words_full_list_add(&list, id, served_name(cluster, id).text);
+    return list;
+}
+
 static struct words join_field(const struct cluster_facts *cluster, const char *fields, const char *key,
                                const char *conjunction)
 {
-    const char *ids = fields_find(fields, key);
-    struct word_list list = {0};
+    struct full_list list = list_field(cluster, fields, key);
 
-    for (uint32_t id; (id = fields_next_id(&ids)) != 0;)
-        words_list_add(&list, served_name(cluster, id).text);
-    return words_list(&list, conjunction);
+    return words_list(&list.brief, conjunction);
 }
 
 static struct words name_field(const struct cluster_facts *cluster, const char *fields, const char *key)
@@ -169,6 +176,11 @@ static struct words name_field(const struct cluster_facts *cluster, const char *
 struct words served_current(const struct cluster_facts *cluster)
 {
     return name_field(cluster, cluster->cause.line, "current");
+}
+
+struct full_list served_all_current(const struct cluster_facts *cluster)
+{
+    return list_field(cluster, cluster->cause.line, "current");
 }
 
 struct words served_outvoted(const struct cluster_facts *cluster)

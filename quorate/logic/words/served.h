@@ -27,6 +27,7 @@ struct words served_voting(const struct cluster_facts *cluster);
 
 /* Returns the names of the nodes that had quorum last. The list is empty unless other nodes are stale. */
 struct words served_current(const struct cluster_facts *cluster);
+struct full_list served_all_current(const struct cluster_facts *cluster);
 
 /* Returns the names of the nodes that the arbiter has voted for. */
 struct words served_winners(const struct cluster_facts *cluster);

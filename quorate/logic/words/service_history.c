@@ -22,8 +22,6 @@
 #define INTERRUPTIONS_MAX 4096
 /* The probe reports a new failure within this time. An earlier date comes from a node with a wrong clock. */
 #define FAILURE_AGE_MS_MAX 90000
-/* The only manager that the probe can find to run nowhere. */
-#define MANAGER "Pacemaker"
 
 /* ---- events ---- */
 
@@ -61,6 +59,12 @@ static void put_event(struct service_history *history, struct service_event even
 }
 
 /* ---- timelines ---- */
+
+/* Pacemaker is the only manager that the probe can find to run nowhere. */
+bool service_history_is_manager(const char *name)
+{
+    return strcmp(name, "Pacemaker") == 0;
+}
 
 static size_t index_of(const struct service_history *history, const char *name)
 {
@@ -129,7 +133,7 @@ static void follow_courses(struct service_history *history, struct service_timel
         /*
          * The manager is briefly missing at each start of the cluster. The services' own events cover that.
          */
-        if (strcmp(timeline->name, MANAGER) == 0 && events.list[0].kind != EVENT_SERVICE_DOWN)
+        if (service_history_is_manager(timeline->name) && events.list[0].kind != EVENT_SERVICE_DOWN)
             continue;
         for (struct service_event *event = events.list; event < events.list + events.count; event++) {
             event->view = view;
@@ -164,6 +168,37 @@ static void correct_failures(struct service_history *history, const struct servi
     }
 }
 
+/* Notes in `run` that the timeline's state is unknown. */
+static void note_gap(const struct service_timeline *timeline, struct service_run *run)
+{
+    run->has_gap = true;
+    if (timeline->latest.state == SERVICE_PENDING)
+        run->unseen_start_ms = timeline->latest.time_ms;
+}
+
+static void follow_run(struct service_timeline *timeline, struct service_change change)
+{
+    struct service_run *run = &timeline->run;
+
+    if (run->end_ms == 0)
+        run->end_ms = change.time_ms;
+    if (change.state == SERVICE_UNKNOWN)
+        return;
+    if (timeline->latest.place.name[0] != '\0')
+        *run = (struct service_run){.place = timeline->latest.place};
+    else if (timeline->unknown_since_ms != 0 && change.time_ms - timeline->unknown_since_ms > COURSE_BRIEF_MS)
+        note_gap(timeline, run);
+}
+
+struct service_run service_history_last_run(const struct service_timeline *timeline)
+{
+    struct service_run run = timeline->run;
+
+    if (timeline->unknown_since_ms != 0)
+        note_gap(timeline, &run);
+    return run;
+}
+
 /* Applies a new state. Unless that is unknown, the caller has put the place into timeline->latest. */
 static void apply_change(struct service_history *history, struct service_timeline *timeline,
                          struct service_change change)
@@ -175,9 +210,10 @@ static void apply_change(struct service_history *history, struct service_timelin
         before = timeline->changes[timeline->count - 1];
     if (before.state != change.state || before.is_unplaced != change.is_unplaced)
         append_change(timeline, change);
-    if (strcmp(timeline->name, MANAGER) == 0 &&
+    if (service_history_is_manager(timeline->name) &&
         (before.state == SERVICE_PENDING || before.state == SERVICE_DOWN))
         note_halt(history, latest->time_ms, change.time_ms);
+    follow_run(timeline, change);
     if (change.state == SERVICE_UNKNOWN) {
         if (timeline->unknown_since_ms == 0)
             timeline->unknown_since_ms = change.time_ms;

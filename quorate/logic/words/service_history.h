@@ -36,6 +36,16 @@ struct service_record {
     size_t count, capacity;
 };
 
+/* Where a service was last seen to run. For a promotable service, that is its last primary. */
+struct service_run {
+    struct service_place place; /* its name is "" if the service was never seen to run */
+    int64_t end_ms;             /* 0 while the service runs there */
+    /* The state has been unknown since, so the service may have run elsewhere. */
+    bool has_gap;
+    /* If the service was pending before such a gap, this is since when. Otherwise it is 0. */
+    int64_t unseen_start_ms;
+};
+
 struct service_timeline {
     char name[SERVICES_NAME_SIZE];
     /*
@@ -49,6 +59,8 @@ struct service_timeline {
     int64_t unknown_since_ms;
     /* The time of the line that has reported latest.failed_ms. */
     int64_t failure_line_ms;
+    /* This leaves out the present gap: use service_history_last_run(). */
+    struct service_run run;
     struct service_record views[SERVICE_VIEW_COUNT];
 };
 
@@ -89,6 +101,12 @@ bool service_history_is_current(const struct service_history *history, int64_t n
 
 /* Returns the timeline of a service, or NULL if nothing is known about it. */
 const struct service_timeline *service_history_find(const struct service_history *history, const char *name);
+
+/* Returns whether the name is that of the resource manager, which the log has as a service too. */
+bool service_history_is_manager(const char *name);
+
+/* Returns where the service was last seen to run. */
+struct service_run service_history_last_run(const struct service_timeline *timeline);
 
 /*
  * Gets the interruption that has not ended yet, as far as it has been observed. Returns false if there is

@@ -51,6 +51,11 @@ bool stale_has_hidden_copies(const struct facts *facts)
            !report->has_promotable && may_have_services;
 }
 
+bool stale_roles_are_hidden(const struct facts *facts)
+{
+    return strcmp(facts->services.node_storage, "DRBD") == 0 || stale_has_hidden_copies(facts);
+}
+
 bool stale_may_have_promotable(const struct facts *facts)
 {
     return facts->services.has_promotable || stale_has_hidden_copies(facts) ||
@@ -148,7 +153,7 @@ struct words stale_order_exceptions(struct words current)
     struct words exceptions = {0};
 
     SAY(exceptions.text,
-        STALE_AGENTS_THAT_WAIT
+        STALE_START_ALL
         " If %s%s may have had no working replica when another node was last the primary, as in standby or "
         "after a failure, first read %s.",
         current.count == 1 ? "" : "one of ", current.text, words_guide(GUIDE_REPLICATED_DATA).text);

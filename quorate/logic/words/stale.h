@@ -28,6 +28,9 @@ bool stale_is_node(const struct facts *facts, uint32_t id);
  */
 bool stale_has_hidden_copies(const struct facts *facts);
 
+/* Returns whether any service may be a primary: with hidden copies, or with DRBD 9, which promotes itself. */
+bool stale_roles_are_hidden(const struct facts *facts);
+
 /* Returns whether Pacemaker has a promotable resource or hidden copies, or does not answer and so may. */
 bool stale_may_have_promotable(const struct facts *facts);
 
@@ -50,11 +53,13 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
 void stale_add_newer_data(const char *fields, struct words current, char *text, size_t size);
 
 /*
- * Galera and DRBD's fence handler promote nothing until they have met their peer, and then choose the right
- * copy themselves. That advice has to go by the agent: if it went by how long nothing has been promoted, a
- * PostgreSQL that is slow to recover would lose to its stale copy.
+ * These agents promote nothing until they have met their peer, and then choose the right copy themselves.
+ * The advice has to go by the agent: if it went by how long nothing has been promoted, a PostgreSQL that is
+ * slow to recover would lose to its stale copy. MariaDB under the agent mysql is not one of them.
+ * docs/howto/replicated-data.md has the same list.
  */
-#define STALE_AGENTS_THAT_WAIT "With Galera or DRBD's fence handler, start all nodes instead."
+#define STALE_AGENTS_THAT_WAIT "Galera, the agent mariadb, or DRBD's fence handler"
+#define STALE_START_ALL "With " STALE_AGENTS_THAT_WAIT ", start all nodes instead."
 
 /* Returns all cases in which the `current` nodes should not start first. */
 struct words stale_order_exceptions(struct words current);

@@ -84,7 +84,7 @@ char *words_unmark(char *text)
     char *to = text;
 
     for (const char *from = text; *from != '\0'; from++) {
-        if (*from != WORDS_MARK)
+        if (*from != WORDS_MARK && *from != WORDS_STEP)
             *to++ = *from;
     }
     *to = '\0';
@@ -143,6 +143,22 @@ struct words words_list(const struct word_list *list, const char *conjunction)
     return words;
 }
 
+void words_full_list_add(struct full_list *list, uint32_t id, const char *name)
+{
+    bool is_first = list->brief.count == 0;
+
+    words_list_add(&list->brief, name);
+    SAY(list->names, "%s%s", is_first ? "" : ", ", name);
+    SAY(list->ids, "%s%" PRIu32, is_first ? "those with the node IDs " : ", ", id);
+}
+
+const char *words_full_list(const struct full_list *list)
+{
+    if (strlen(list->names) + 1 < sizeof(list->names))
+        return list->names;
+    return strlen(list->ids) + 1 < sizeof(list->ids) ? list->ids : "too many to list";
+}
+
 struct words words_missing(const struct core_facts *core)
 {
     return words_nodes(core, facts_is_missing);
@@ -176,33 +192,33 @@ struct words words_nodes(const struct core_facts *core, bool (*wanted)(const str
     return words_chosen(core, chosen, "and");
 }
 
-static struct word_list list_field(const struct core_facts *core, const char *fields, const char *key)
+struct full_list words_all_in_field(const struct core_facts *core, const char *fields, const char *key)
 {
     const char *ids = fields_find(fields, key);
-    struct word_list list = {0};
+    struct full_list list = {0};
 
     for (uint32_t id; (id = fields_next_id(&ids)) != 0;) {
         const struct node_facts *node = facts_node(core, id);
         char number[32] = "";
 
         SAY(number, "node %" PRIu32, id);
-        words_list_add(&list, node != NULL ? node->name : number);
+        words_full_list_add(&list, id, node != NULL ? node->name : number);
     }
     return list;
 }
 
 struct words words_field(const struct core_facts *core, const char *fields, const char *key)
 {
-    struct word_list list = list_field(core, fields, key);
+    struct full_list list = words_all_in_field(core, fields, key);
 
-    return words_list(&list, "and");
+    return words_list(&list.brief, "and");
 }
 
 struct words words_any_in_field(const struct core_facts *core, const char *fields, const char *key)
 {
-    struct word_list list = list_field(core, fields, key);
+    struct full_list list = words_all_in_field(core, fields, key);
 
-    return words_list(&list, "or");
+    return words_list(&list.brief, "or");
 }
 
 struct words words_name(const char *name)
@@ -340,11 +356,9 @@ static void put_word(struct q_buf *out, const char *text, size_t length)
 
 struct step_label words_step_label(const char *line)
 {
-    size_t digits = strspn(line, "0123456789");
-
-    if (digits == 0 || !text_starts_with(line + digits, ". "))
+    if (line[0] != WORDS_STEP)
         return (struct step_label){0};
-    return (struct step_label){(unsigned)strtoul(line, NULL, 10), digits + strlen(". ")};
+    return (struct step_label){(unsigned)strtoul(line + 1, NULL, 10), strcspn(line, " ") + 1};
 }
 
 /* Appends one line of a text, which may take several on the terminal. Returns where that line ends. */
@@ -352,7 +366,10 @@ static const char *wrap_line(struct q_buf *out, const char *text, size_t column,
 {
     bool is_start = true;
 
-    indent += words_step_label(text).length;
+    if (text[0] == WORDS_STEP) {
+        indent += words_step_label(text).length - 1;
+        text++;
+    }
     while (text[0] != '\0' && text[0] != '\n') {
         size_t length = word_length(text);
         size_t columns = width(text, length);
@@ -380,10 +397,15 @@ void words_wrap(struct q_buf *out, const char *first, const char *text)
 
     text_append(out, "%s", first);
     for (;;) {
+        bool has_empty_line;
+
         text = wrap_line(out, text, column, indent);
+        has_empty_line = text_starts_with(text, "\n\n");
         text += strspn(text, "\n");
         if (text[0] == '\0')
             return;
+        if (has_empty_line)
+            text_append(out, "\n");
         text_append(out, "%*s", (int)indent, "");
         column = indent;
     }

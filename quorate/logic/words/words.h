@@ -18,6 +18,8 @@
 
 /* This byte encloses each shell command in a text. Only words_wrap() and words_unmark() remove it. */
 #define WORDS_MARK '\001'
+/* This byte precedes the number of each step of a list, so that no name can pose as a step. */
+#define WORDS_STEP '\002'
 
 /*
  * Appends to a terminated text in a buffer of `size` bytes. Backticks in `format` enclose a command, and
@@ -32,7 +34,7 @@ void words_vadd(char *text, size_t size, const char *format, va_list args)
 /* Appends whole sentences, which may be "". A blank separates them from earlier ones. */
 void words_continue(char *text, size_t size, const char *sentences);
 
-/* Removes the marks around commands, in place, and returns `text`. */
+/* Removes the marks of commands and steps, in place, and returns `text`. */
 char *words_unmark(char *text);
 
 /* A short text that is returned by value, so that words_missing(core).text can be a printf argument. */
@@ -54,6 +56,17 @@ void words_list_add(struct word_list *list, const char *item);
 /* Joins a list with "and" or "or": "n1", "n1 and n2", "n1, n2 and n3", "n1, ..., n6 and 12 more". */
 struct words words_list(const struct word_list *list, const char *conjunction);
 
+/* A list of nodes that must not end in "and 3 more". It starts out zeroed. */
+struct full_list {
+    struct word_list brief;
+    char names[2560], ids[2560];
+};
+
+void words_full_list_add(struct full_list *list, uint32_t id, const char *name);
+
+/* Returns all names, separated by commas. If they do not fit, returns the nodes' IDs. */
+const char *words_full_list(const struct full_list *list);
+
 /* Lists the configured nodes that are not in this node's ring. */
 struct words words_missing(const struct core_facts *core);
 
@@ -68,6 +81,9 @@ struct words words_chosen(const struct core_facts *core, const bool *chosen, con
 
 /* Lists the nodes whose IDs are in a field (common/base/fields.h). They need not be in the node list. */
 struct words words_field(const struct core_facts *core, const char *fields, const char *key);
+
+/* Lists the same nodes in full. */
+struct full_list words_all_in_field(const struct core_facts *core, const char *fields, const char *key);
 
 /* Lists the same nodes with "or". */
 struct words words_any_in_field(const struct core_facts *core, const char *fields, const char *key);
@@ -132,10 +148,10 @@ void words_set_columns(unsigned columns);
 /* Sets the strings that words_wrap() puts around commands. They default to "", and are not copied. */
 void words_set_command_style(const char *before, const char *after);
 
-/* A line that begins like "3. " is a step of a numbered list. For any other line, both members are 0. */
+/* The beginning of a step: WORDS_STEP and "3. ". For any other line, both members are 0. */
 struct step_label {
     unsigned number;
-    size_t length; /* includes the blank */
+    size_t length; /* includes the mark and the blank */
 };
 
 struct step_label words_step_label(const char *line);
@@ -143,8 +159,8 @@ struct step_label words_step_label(const char *line);
 /*
  * Appends the text, wrapped to the terminal's width. The first line starts with `first`. The other lines are
  * indented by the same width, or by less on a narrow terminal. A newline in the text begins a new line, and
- * the blanks after it are kept. The lines of a step are aligned after its number. A command is never broken,
- * even if it is longer than a line.
+ * the blanks after it are kept. So is an empty line. The lines of a step are aligned after its number. A
+ * command is never broken, even if it is longer than a line.
  */
 void words_wrap(struct q_buf *out, const char *first, const char *text);
 

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Decides which side has the latest data, while nodes are missing. Does no I/O.
+ *
+ * The arbiter's record says who had quorum, and a node can have quorum without receiving any data: in
+ * standby, or with Pacemaker stopped. So the only evidence is the last primary in this node's service log.
+ * Whatever names a side as the one to start first, or calls a copy old, asks this file.
+ */
+#ifndef QUORATE_QUORATE_LOGIC_WORDS_LAST_PRIMARY_H
+#define QUORATE_QUORATE_LOGIC_WORDS_LAST_PRIMARY_H
+
+#include "quorate/logic/words/words.h"
+
+enum primary_place {
+    PRIMARY_UNKNOWN,
+    /* The last primary is missing, and this side is in standby or without Pacemaker. */
+    PRIMARY_AWAITED,
+    /* The last primary is missing, and this side is taking over. */
+    PRIMARY_REPLACED,
+    /* The last primary is on this side, and was still the primary after the missing nodes had left. */
+    PRIMARY_HERE
+};
+
+struct last_primary {
+    enum primary_place place;
+    /* The missing nodes that were the last primary of some service, by index in events_nodes(). */
+    bool is_node[FACTS_NODES_MAX];
+    struct words names;
+};
+
+/* Returns whether an old copy could be promoted, and this node is apart from others, or stopped. */
+bool last_primary_matters(const struct facts *facts);
+
+struct last_primary last_primary_find(const struct facts *facts);
+
+#endif
