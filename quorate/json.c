@@ -14,6 +14,7 @@
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/replication.h"
+#include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/words/service_lines.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
@@ -277,7 +278,10 @@ static json_t *service_row(const struct facts *facts, const char *name, enum ser
     return row;
 }
 
-/* Lists all services. If the probe cannot name them, the services of the last day's history are listed. */
+/*
+ * Lists all services. If the probe cannot name them, the services of the last day's history are listed. The
+ * manager stands in for them only while it is an outage that it runs nowhere.
+ */
 static json_t *service_rows(const struct facts *facts)
 {
     const struct service_history *history = facts->service_history;
@@ -285,15 +289,18 @@ static json_t *service_rows(const struct facts *facts)
     json_t *array = json_array();
 
     for (const struct service_summary *one = report->summaries;
-         one < report->summaries + report->summary_count; one++)
-        q_json_append(&array, service_row(facts, one->name, outages_state(facts, one),
-                                          services_present_nodes(facts, one)));
+         one < report->summaries + report->summary_count; one++) {
+        enum service_state state = outages_state(facts, one);
+
+        if (state == SERVICE_DOWN || !service_history_is_manager(one->name))
+            q_json_append(&array, service_row(facts, one->name, state, services_present_nodes(facts, one)));
+    }
     for (size_t i = 0; history != NULL && report->problem[0] != '\0' && i < history->timeline_count; i++) {
         const struct service_timeline *timeline = &history->timelines[i];
 
         if (timeline->count > 0 &&
             timeline->changes[timeline->count - 1].time_ms / 1000 > facts->now - DAY_S &&
-            strcmp(timeline->name, report->manager) != 0)
+            !service_history_is_manager(timeline->name) && strcmp(timeline->name, report->manager) != 0)
             q_json_append(&array, service_row(facts, timeline->name, SERVICE_UNKNOWN, 0));
     }
     return array;
@@ -347,6 +354,7 @@ static json_t *prediction(const struct facts *facts, struct failure failure)
     q_json_set(&object, "quorate_nodes",
                outlook.doubt == ASSUME_NOTHING ? names(core, outlook.surely) : json_null());
     q_json_set(&object, "text", text(sentence));
+    q_json_set(&object, "obstacle", text(takeover_describe_obstacle(facts, &outlook).text));
     q_json_set(&object, "command", text(outlook_command(&outlook)));
     return object;
 }

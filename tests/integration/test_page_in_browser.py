@@ -327,6 +327,10 @@ _TOTALS = {
     "1 interruption since 08:00, at least 5 seconds in total; state unknown for 4 minutes": (
         _DAY + _FAILOVER + _WAIT + _RETURN
     ),
+    # A later gap takes nothing away from a short interruption that was measured.
+    "1 interruption since 08:00, about 5 seconds in total; state unknown for 4 minutes": (
+        _DAY + [_STOPS, "lasts 4", _runs_on("n2"), "lasts 60"] + _WAIT + _RETURN
+    ),
     # The gap has not ended yet, and then the interruption has not been seen to end either.
     "1 interruption since 08:00, at least 5 seconds in total; state unknown for 8 minutes": (
         _DAY + _FAILOVER + _WAIT + _WAIT
@@ -355,6 +359,35 @@ def test_page_total_of_a_service__is_exact_only_without_a_gap(lab):
             assert page.on(".service small", "it.textContent") == total
             if "unknown length" in total:
                 assert not page.on(".beats", "it.querySelector('.warn, .bad') !== null"), "the bar dates the failover"
+
+
+def test_page_what_if__has_no_tick_while_the_survivor_cannot_take_the_services(lab):
+    standby = 'then "nodes": [{"name": "n1", "unavailable": "is in standby"}, {"name": "n2"}]'
+    rows = "[...it.querySelectorAll('.rows > li')].map((row) => `${row.firstChild.classList[1]}: ${row.textContent}`)"
+    with _open(lab, _status(_PROBE, _runs_on("n2"))) as page:
+        assert "good: If n2 fails, n1 keeps quorum." in page.on("#what-if", rows)
+        page.show(_status(_PROBE, _runs_on("n2"), standby))
+        assert page.on("#what-if", rows)[:2] == [
+            "good: If n1 fails, n2 keeps quorum.",
+            "warn: If n2 fails, n1 keeps quorum. But no node can take the services over: n1 is in standby.",
+        ]
+
+
+def test_page_stopped_manager__is_an_outage_but_no_service(lab):
+    stopped = 'then "problem": "Pacemaker is not running on this node.", "stopped": true, "nodes": [], "services": []'
+    day = [*_DAY, stopped, 'then "issues": [{"name": "Pacemaker", "cause": "no_manager"}]']
+    names = "[...it.querySelectorAll('.service b')].map((one) => one.textContent)"
+    with _open(lab, _status(*day, "lasts 5")) as page:
+        assert page.on("#services", names) == ["db"]
+        page.show(_status(*day, "lasts 300"))
+        assert page.on("#services", names) == ["db"]
+        assert "Pacemaker is down" in page.browser.text()
+
+
+def test_page_history__shows_a_vote_despite_newer_data(lab):
+    waited = ["event -90s vote 0 vote=withheld wait=stale current=2", "event -90s quorum 0"]
+    with _open(lab, _status(*waited, "event -9s vote 1 vote=granted newer=2", "event -9s quorum 1")) as page:
+        assert "although n2 may have newer data" in page.on("#events", "it.textContent")
 
 
 def test_page_arbiter__says_where_the_services_are_shown(lab):

@@ -377,3 +377,53 @@ enum can_stop takeover_find(const struct facts *facts, const struct node_facts *
         SAY(why->text, "%sAnother node can take %s.", stopping.count > 0 ? " " : "", moving.text);
     return answer;
 }
+
+/* ---- a failure ---- */
+
+/* Says why a member could not take over, like services_why_unavailable(). Returns NULL if that is unknown. */
+static const char *why_no_successor(const struct facts *facts, const struct node_facts *node)
+{
+    const struct services_report *report = &facts->services;
+
+    if (report->is_stopped && report->problem[0] != '\0' && node->id == facts->core.own_id)
+        return "does not run the resource manager";
+    if (report->node_count == 0 || report->summary_count == 0)
+        return NULL;
+    for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
+        if (one->cause == CAUSE_BANNED && is_on(facts, one, node))
+            return "has a failure that must be cleaned up first";
+    }
+    return services_why_unavailable(facts, node);
+}
+
+struct words takeover_describe_obstacle(const struct facts *facts, const struct outlook *outlook)
+{
+    const struct services_report *report = &facts->services;
+    const struct core_facts *core = &facts->core;
+    const struct node_facts *unavailable = NULL;
+    bool has_successor = false;
+    struct words why = {0};
+
+    if (outlook->outcome != OUTCOME_CONTINUES || outlook->failure.kind == FAILURE_ARBITER)
+        return why;
+    for (uint32_t i = 0; i < core->node_count && !has_successor; i++) {
+        if (outlook->possibly[i] && why_no_successor(facts, &core->nodes[i]) != NULL)
+            unavailable = &core->nodes[i];
+        else
+            has_successor = outlook->possibly[i];
+    }
+    if (!has_successor && unavailable != NULL) {
+        SAY(why.text, "But no node can take the services over: %s %s.", unavailable->name,
+            why_no_successor(facts, unavailable));
+        return why;
+    }
+    for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
+        if (outlook->failure.kind == FAILURE_NODE && is_blocker(one) && one->cause != CAUSE_POLICY &&
+            is_on(facts, one, outlook->failure.node) && !may_stop(facts, one)) {
+            SAY(why.text, "But ");
+            say_blocker(one, &why);
+            break;
+        }
+    }
+    return why;
+}

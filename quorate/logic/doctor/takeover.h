@@ -19,6 +19,12 @@
 enum can_stop takeover_find(const struct facts *facts, const struct node_facts *node, struct words *why);
 
 /*
+ * Returns a sentence on why services would stop after a failure, although some nodes keep quorum. Returns ""
+ * if no such reason is known.
+ */
+struct words takeover_describe_obstacle(const struct facts *facts, const struct outlook *outlook);
+
+/*
  * Returns whether a finding already names something that keeps Pacemaker from moving a service: a failure
  * that has not been cleaned up, or an unmanaged resource. The scheduler's forecast would mostly list the
  * effects of that, so it is held back until the cause is fixed or silenced.
