@@ -9,6 +9,9 @@ RuntimeDirectory, SendSIGKILL and Requires, the last both ways. Enabled and runn
 
 A host that has mounted its own /etc/systemd/system gets the links of enabled units there, and can have drop-ins and
 masks. One that has /var/log/units keeps the logs there.
+
+While the file /run/network-offline exists, a start waits in the queue, as it does for network-online.target. As with
+systemd, only a stop cancels it, and the unit is not active meanwhile. Without --no-block, the command waits too.
 """
 
 from __future__ import annotations
@@ -29,6 +32,7 @@ UNITS = (pathlib.Path("/run/systemd/system"), pathlib.Path("/lib/systemd/system"
 ETC = pathlib.Path("/etc/systemd/system") if os.path.ismount("/etc/systemd/system") else STATE
 WANTS = ETC / "multi-user.target.wants"
 LOGS = pathlib.Path("/var/log/units") if os.path.isdir("/var/log/units") else STATE
+OFFLINE = pathlib.Path("/run/network-offline")
 READY_S = 60
 STOP_S = 10
 
@@ -54,6 +58,7 @@ class Unit:
             if equals and not line.startswith("#"):
                 self.options.setdefault(key, []).append(value)
         self.pid_file = STATE / f"{self.name}.pid"
+        self.job_file = STATE / f"{self.name}.job"
 
     def one(self, key: str, default: str = "") -> str:
         return self.options.get(key, [default])[-1]
@@ -147,7 +152,8 @@ class Unit:
         sys.exit(f"Job for {self.name}.service failed because the control process exited with error code.")
 
     def stop(self) -> None:
-        for path in STATE.glob("*.pid"):
+        self.job_file.unlink(missing_ok=True)
+        for path in [*STATE.glob("*.pid"), *STATE.glob("*.job")]:
             other = Unit(path.stem)
             if self.name in other.required():
                 other.stop()
@@ -173,9 +179,29 @@ class Unit:
         self.pid_file.unlink(missing_ok=True)
 
 
+def start_when_online(units: list[Unit]) -> None:
+    for unit in units:
+        unit.job_file.touch()
+    if "--no-block" in sys.argv:
+        if os.fork():
+            return
+        os.setsid()
+        for descriptor in range(3):
+            os.dup2(os.open(os.devnull, os.O_RDWR), descriptor)
+    while OFFLINE.exists():
+        time.sleep(0.05)
+    for unit in units:
+        if unit.job_file.exists():
+            unit.job_file.unlink()
+            unit.start()
+
+
 def main(verb: str, *names: str) -> int:
     STATE.mkdir(exist_ok=True)
     names = [name for name in names if not name.startswith("-")]
+    if verb == "start" and OFFLINE.exists():
+        start_when_online([Unit(name) for name in names])
+        return 0
     if verb == "list-unit-files":
         for path in unit_files():
             print(f"{path.name:<50} {'enabled' if (WANTS / path.name).exists() else 'disabled'}")

@@ -6,7 +6,7 @@ import shutil
 
 from build_info import UPSTREAM
 from careless import site
-from lab import pacemaker
+from lab import pacemaker, systemctl
 from lab.postgres import Postgres
 from lab.wait import check
 
@@ -45,7 +45,8 @@ class Site(Postgres):
     def is_on(self, i):
         return i in self.managers
 
-    def boot(self, i):
+    def boot(self, i, is_cabled_to_peer=False):
+        """With a cable to the peer, the network is online, and the units start, only once the peer is on too."""
         node = self.nodes[i]
         self.lab.note(f"n{i} boots")
         self.boot_times.pop(i, None)
@@ -55,8 +56,12 @@ class Site(Postgres):
         pacemaker.install(node)
         node.restart_watcher()
         self.managers[i] = None
+        for other in self.managers:
+            self.nodes[other].host.run(["/usr/bin/rm", "-f", systemctl.OFFLINE], ok=True)
+        if is_cabled_to_peer:
+            node.host.run(["/usr/bin/touch", systemctl.OFFLINE], ok=True)
         if enabled := sorted(link.stem for link in node.host.path("units").glob("*.wants/*")):
-            node.host.run(["/usr/bin/systemctl", "start", *enabled], ok=True)
+            node.host.run(["/usr/bin/systemctl", "start", "--no-block", *enabled], ok=True)
 
     def runs_corosync(self, i):
         return self.is_on(i) and self.nodes[i].host.run(["/usr/bin/systemctl", "is-active", "corosync"]).status == 0
@@ -70,7 +75,7 @@ class Site(Postgres):
             process = self.nodes[i].host.start(["/usr/bin/bash", "-c", command], log="typed", env=_ENVIRONMENT)
             check(self.wait(_COMMAND_S, lambda: not process.running), f"{command} ends on n{i}")
             if self.is_on(i):
-                check(process.wait(0) == 0 or "is-enabled" in command, f"{command} on n{i}: {process.text()}")
+                check(process.wait(0) == 0, f"{command} on n{i}: {process.text()}")
                 return process.text()
 
     def ask(self, i):

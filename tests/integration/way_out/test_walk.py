@@ -1,145 +1,19 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Walks through the way out of a wait. After each step, the administrator asks every host, and obeys at once."""
-
-import re
+"""Walks through the way out of a wait, step by step, on two nodes and on four."""
 
 import pytest
 
-from build_info import SRC
-from lab import guides
-from lab.services import wait_says
-
-from . import orders
-from .site import UNITS, Site
+from .administrator import make_stale
 
 pytestmark = pytest.mark.soak
 
-WAIT_S = 240
 
-
-class Administrator:
-    """The odd nodes are stale, and the even ones current. n1 was the primary first, and n2 last."""
-
-    def __init__(self, site):
-        self.site = site
-        self.stale, self.current = [[i for i in site.nodes if i % 2 == rest] for rest in (1, 0)]
-        self.dead = []
-        self.stopped = []
-        """The stale nodes that were taken out of the cluster, and must stay out."""
-        self.said = {}
-        """Each host's latest answer."""
-        self.heard = set()
-
-    def switch_on(self, i):
-        if not self.site.is_on(i):
-            self.site.boot(i)
-
-    def _start(self, i, command):
-        if i in self.dead:
-            return
-        self.switch_on(i)
-        if command or not self.site.runs_corosync(i):
-            self.site.run(i, command or f"systemctl start {UNITS}")
-
-    def check_order(self, cause):
-        """Until n2 is the primary, no stale node runs beside a current one, or after it has been stopped."""
-        running = [i for i in self.site.nodes if self.site.runs_corosync(i)]
-        forbidden = self.stale if set(running) & set(self.current) else self.stopped
-        assert self.site.is_promoted(2) or not set(running) & set(forbidden), f"{running} run too soon, after {cause}"
-
-    def obey(self):
-        """Returns True, so that it can be part of a condition."""
-        for here in [None, *self.site.nodes]:
-            self.said[here] = self.site.ask(here) if here is None or self.site.is_on(here) else {}
-            for name, remedy in self.said[here].items():
-                who = f"n{here}" if here else "the arbiter"
-                if (who, remedy) not in self.heard:
-                    self.site.lab.note(f"{who} says, for {name}: {remedy}")
-                self.heard.add((who, remedy))
-                for order in orders.read(remedy, here, self.site.nodes):
-                    for i in sorted(order.nodes):
-                        self._start(i, order.command)
-                    self.check_order(f"{who} has said: {order.sentence}")
-        return True
-
-    def wait_until(self, what, condition):
-        assert self.site.wait(WAIT_S, lambda: self.obey() and condition()), f"{what}; the hosts say {self.said}"
-
-    def advice(self, here, phrase):
-        """Wait until that host has a remedy with this phrase, and return the remedy."""
-
-        def find():
-            return next((remedy for remedy in self.said[here].values() if phrase in remedy), None)
-
-        self.wait_until(f"n{here} says {phrase!r}", find)
-        return find()
-
-    def do(self, nodes, advice, beginning):
-        """Run the next command of the advice that begins like this. Returns the advice after that command."""
-        match = re.search(rf"`({re.escape(beginning)}[^`]*)`", advice)
-        assert match, f"no step with {beginning!r} is left in: {advice}"
-        for i in nodes:
-            self.site.run(i, match[1])
-            if "systemctl stop" in match[1]:
-                self.stopped.append(i)
-            self.obey()
-        return advice[match.end() :]
-
-    def take_out_stale_nodes(self):
-        """The first steps, and then a reboot. Returns what n1 says after that."""
-        advice = self.advice(1, "systemctl disable")
-        advice = self.do(self.stale, advice, "systemctl disable")
-        self.do(self.stale, advice, "systemctl stop")
-        self.site.wait(WAIT_S, lambda: self.site.is_on(1))
-        self.site.power_off(1)
-        self.site.boot(1)
-        self.check_order("a reboot")
-        return self.advice(1, f"{' and '.join(f'n{i}' for i in self.current)} may have newer data")
-
-    def confirm_off(self, advice):
-        match = re.search(r"`(quorate confirm-off [^`]*)`", advice)
-        self.stopped.clear()
-        assert "may be lost" in " ".join(self.site.run(1, f"{match[1]} --yes").split())
-        self.obey()
-        return advice[match.end() :]
-
-    def help_agent(self):
-        """PAF does not promote a standby that had not connected yet when it stopped. The guide says what to do."""
-
-        def is_refused():
-            return any("If the other node is dead" in remedy for remedy in self.said[1].values())
-
-        self.wait_until("n1 is promoted, or says why not", lambda: self.site.is_promoted(1) or is_refused())
-        if is_refused():
-            guide = (SRC / guides.REPLICATED_DATA).read_text(encoding="utf-8")
-            self.site.run(1, re.search(r"For\s+PAF, run `([^`]*)`", guide)[1])
-
-
-def make_stale(lab, nodes, has_crashed):
-    """The odd nodes leave, and n2 takes over. Then all lose power, and only the stale nodes boot. Returns the
-    administrator, and how many rows n2 has lacked since the failover, because they were in flight."""
-    site = Site(lab, nodes)
-    administrator = Administrator(site)
-    wait_says(site.nodes[1], "gets no vote until it has rejoined")
-    for i in administrator.stale:
-        (site.power_off if has_crashed else site.shut_down)(i)
-    site.wait_promoted(2)
-    wait_says(site.nodes[2], "Other nodes get no vote until they have rejoined")
-    in_flight, _ = site.damage()
-    assert in_flight <= has_crashed
-    for i in administrator.current:
-        site.power_off(i)
-    site.arbiter.power_off()
-    site.arbiter.boot()
-    for i in administrator.stale:
-        site.boot(i)
-    return administrator, in_flight
-
-
-@pytest.mark.parametrize("nodes, has_crashed", [(2, True), (2, False), (4, True)])
+@pytest.mark.parametrize(
+    "nodes, has_crashed", [(2, True), (2, False), (4, True)], ids=["pair_crash", "pair_stop", "four"]
+)
 def test_way_out__loses_no_write_and_ends_healthy(lab, nodes, has_crashed):
     administrator, in_flight = make_stale(lab, nodes, has_crashed)
-    site, stale, current = administrator.site, administrator.stale, administrator.current
+    current = administrator.current
     advice = administrator.take_out_stale_nodes()
 
     for i in current:
@@ -147,35 +21,22 @@ def test_way_out__loses_no_write_and_ends_healthy(lab, nodes, has_crashed):
         administrator.obey()
     advice = administrator.do(current, advice[advice.index("Switch n2") :], "systemctl start")
     administrator.advice(2, "must stay out until the services have fully started")
-    administrator.advice(2, "n1 may start")
-    assert site.is_promoted(2)
-
-    if has_crashed:
-        assert site.damage()[0] == in_flight, "the data on n2 is good"
-        site.rebuild(1)
-    advice = administrator.do(stale, advice, "systemctl start")
-    administrator.do(stale, advice, "systemctl enable")
-    administrator.wait_until("all are healthy", lambda: not any(administrator.said.values()))
-    site.wait_replicating(1)
-    lost, outage_s = site.damage()
-    assert lost == in_flight and outage_s is not None
+    administrator.finish(advice, has_crashed, in_flight)
 
 
-@pytest.mark.parametrize("nodes, has_crashed", [(2, True), (2, False), (4, False)])
+@pytest.mark.parametrize("nodes, has_crashed", [(2, True), (2, False), (4, False)], ids=["crash", "stop", "four"])
 @pytest.mark.parametrize("is_known", [True, False], ids=["known", "found"])
 def test_dead_peer__service_returns_without_its_writes(lab, nodes, has_crashed, is_known):
     administrator, _ = make_stale(lab, nodes, has_crashed)
     site, stale = administrator.site, administrator.stale
     administrator.dead = administrator.current
-    if is_known:
-        administrator.confirm_off(administrator.advice(1, "known to be dead"))
-    else:
-        advice = administrator.take_out_stale_nodes()
-        administrator.stopped.clear()
-        advice = administrator.do(stale, advice[advice.index("not start at all") :], "systemctl start")
-        administrator.do(stale, administrator.confirm_off(advice), "systemctl start pacemaker")
+    advice = administrator.advice(1, "known to be dead") if is_known else administrator.take_out_stale_nodes()
+    administrator.stopped.clear()
+    advice = administrator.do(stale, advice[advice.index("you can give up") :], "systemctl start")
+    administrator.do(stale, administrator.confirm_off(advice), "systemctl start pacemaker")
     administrator.help_agent()
     administrator.wait_until("n1 is the primary, and serves", lambda: site.is_promoted(1) and site.serves())
     administrator.advice(1, "Bring n2 back only after you have saved its data")
     administrator.advice(None, "may be newer")
+    assert "got the vote although n2" in " ".join(site.run(1, "quorate log").split())
     assert site.damage()[0] > 0, "n2 had written nothing alone"
