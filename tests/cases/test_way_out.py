@@ -77,7 +77,7 @@ def _way_out(findings):
     """The lines from the choice on, or None."""
     for lines in map(_lines, findings.values()):
         if any("Switch " in text for step, text in lines if step):
-            return tuple(itertools.dropwhile(lambda line: "has to start first" not in line[1], lines)) or tuple(lines)
+            return tuple(itertools.dropwhile(lambda line: "must start" not in line[1], lines))
     return None
 
 
@@ -89,12 +89,13 @@ def test_stale_node_always_gets_the_same_list():
     ways = {state: _way_out(findings) for state, findings in _all_states().items()}
     assert [state for state, way in ways.items() if (way is None) == (state.record == "stale")] == []
     (way,) = set(ways.values()) - {None}
-    assert [step for step, _ in way] == [None, *range(1, 9), None, *range(1, 6)]
+    assert [step for step, _ in way] == [None, *range(1, 9), None, *range(1, 7)]
     assert ["disable" in way[1][1], "stop" in way[2][1], way[3][1]] == [True, True, "Switch n2 on."]
 
 
 def test_way_out_of_a_pair_is_short():
-    for findings in filter(_way_out, _all_states().values()):
+    with_lease = _findings(_waiting(2, [2], "device.presence = stale_node=wait current=2 connected=1 extended=2"))
+    for findings in filter(_way_out, [with_lease, *_all_states().values()]):
         finding = findings.get("no_quorum") or findings["corosync"]
         assert sum(len(text.split()) for _, text in _lines(finding)) <= 230
 
@@ -195,7 +196,7 @@ def test_name_is_never_taken_for_a_step(name):
     facts = _waiting(2, [2], f"n2.name = {name}", f"event -9s vote 0 {_WAITS.format(current=2)}", "corosync absent")
     lines = _lines(_findings(facts)["corosync"])
     assert lines[0] == (None, f"{name} may have newer data.")
-    assert [step for step, _ in lines if step] == [*range(1, 9), *range(1, 6)]
+    assert [step for step, _ in lines if step] == [*range(1, 9), *range(1, 7)]
 
 
 @pytest.mark.parametrize(
@@ -205,5 +206,5 @@ def test_name_is_never_taken_for_a_step(name):
 def test_list_names_the_units_that_the_host_has(probe, unit, has_pacemaker):
     way = _way_out(_findings(_waiting(2, [2], f"has_pacemaker_unit = {unit}", probe=probe)))
     commands = re.findall(r"`(systemctl (?:disable|stop|enable)[^`]*|crm_[^`]*)`", str(way))
-    assert len(commands) == 4 + has_pacemaker
+    assert len(commands) == (6 if has_pacemaker else 4)
     assert all(("pacemaker" in command or "crm_" in command) == has_pacemaker for command in commands)

@@ -66,11 +66,11 @@ static void say_safe_steps(const struct way_out *way, struct finding *f)
     remedy_step(f, "On %s, run `systemctl stop %s`.", stale, units);
     remedy_step(f, "Switch %s on.", current);
     remedy_step(f, "On %s, run `systemctl start %s`.", current, units);
-    remedy_step(f, "On %s, wait until `quorate` says that the services have fully started.", current);
+    remedy_step(f, "On %s, wait until `quorate` says the services have fully started.", current);
     if (way->current.count > 1)
         SAY(f->remedy.text, " If those nodes do not reach each other, fix the network.");
     if (way->has_pacemaker)
-        SAY(f->remedy.text, " If a service fails, repair what `crm_mon -1rf` shows.");
+        SAY(f->remedy.text, " Repair any failure that `crm_mon -1rf` shows.");
     remedy_step(
         f,
         "If %s crashed as the primary, save its data, check the data on %s, and only then rebuild its copy.",
@@ -79,15 +79,21 @@ static void say_safe_steps(const struct way_out *way, struct finding *f)
     say_enable(way, f);
 }
 
-/* Pacemaker starts last, because without quorum it may fence its own node before the command can be typed. */
+/*
+ * This branch must also work if the safe steps were not taken. Pacemaker then still runs, and without quorum
+ * it may fence its own node at each boot, before the command can be typed. So it stays out until the end.
+ */
 static void say_how_to_give_up(const struct facts *facts, const struct way_out *way, struct finding *f)
 {
     const char *ids = fields_find(stale_record(facts), "current"), *stale = way->stale.text;
     bool is_one = way->current.count == 1;
 
-    remedy_branch(f, "\nIf %s %s known to be dead, you can give up what %s written alone:", way->current.text,
-                  is_one ? "is" : "are", is_one ? "it has" : "they have");
-    remedy_step(f, "See for yourself that %s switched off.", is_one ? "it is" : "each of them is");
+    remedy_branch(f, "\nIf %s %s known to be dead, you can give up %s writes:", way->current.text,
+                  is_one ? "is" : "are", is_one ? "its" : "their");
+    remedy_step(f, "See for yourself that %s off.", is_one ? "it is" : "each of them is");
+    if (way->has_pacemaker)
+        remedy_step(f, "On %s, run `systemctl disable pacemaker && sync && systemctl stop pacemaker`.",
+                    stale);
     remedy_step(f, "On %s, run `systemctl start %s`.", stale, quorum_units(facts));
     remedy_step(f, "On %s, run `%s`.", way->stale.count == 1 ? stale : "one of those nodes",
                 rescue_command_for(events_nodes(facts), ids).text);
@@ -132,10 +138,11 @@ void way_out_say(const struct facts *facts, struct finding *f)
     name_sides(facts, &way, f);
     is_one = way.current.count == 1;
     if (may_be_dead)
-        remedy_branch(f, "Unless %s %s known to be dead, %s to start first, or an old copy may be promoted.",
-                      way.current.text, is_one ? "is" : "are", is_one ? "it has" : "they have");
+        remedy_branch(f,
+                      "Unless %s %s known to be dead, %s must start first, or an old copy may be promoted.",
+                      way.current.text, is_one ? "is" : "are", is_one ? "it" : "they");
     else
-        remedy_branch(f, "The services have to start on %s first, or an old copy may be promoted.",
+        remedy_branch(f, "The services must start on %s first, or an old copy may be promoted.",
                       way.current.text);
     remedy_add(f, "%s", stale_order_exceptions(way.current).text);
     if (way.stale.count > 1)

@@ -154,8 +154,8 @@ struct words stale_order_exceptions(struct words current)
 
     SAY(exceptions.text,
         STALE_START_ALL
-        " If %s%s may have had no working replica when another node was last the primary, as in standby or "
-        "after a failure, first read %s.",
+        " If %s%s may have had no working replica when another node was last the primary, as in standby, "
+        "first read %s.",
         current.count == 1 ? "" : "one of ", current.text, words_guide(GUIDE_REPLICATED_DATA).text);
     return exceptions;
 }

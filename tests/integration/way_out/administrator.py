@@ -76,7 +76,7 @@ class Administrator:
         assert match, f"no step with {beginning!r} is left in: {advice}"
         for i in nodes:
             self.site.run(i, match[1])
-            if "systemctl stop" in match[1]:
+            if "systemctl stop corosync" in match[1]:
                 self.stopped.append(i)
             self.obey()
         return advice[match.end() :]

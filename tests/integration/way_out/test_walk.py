@@ -31,8 +31,9 @@ def test_dead_peer__service_returns_without_its_writes(lab, nodes, has_crashed, 
     site, stale = administrator.site, administrator.stale
     administrator.dead = administrator.current
     advice = administrator.advice(1, "known to be dead") if is_known else administrator.take_out_stale_nodes()
+    advice = administrator.do(stale, advice[advice.index("you can give up") :], "systemctl disable")
     administrator.stopped.clear()
-    advice = administrator.do(stale, advice[advice.index("you can give up") :], "systemctl start")
+    advice = administrator.do(stale, advice, "systemctl start")
     administrator.do(stale, administrator.confirm_off(advice), "systemctl start pacemaker")
     administrator.help_agent()
     administrator.wait_until("n1 is the primary, and serves", lambda: site.is_promoted(1) and site.serves())

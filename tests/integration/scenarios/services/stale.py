@@ -93,10 +93,10 @@ def test_stale_hidden_copy__current_node_starts_first(lab):
 
     one.start()
     waiting = pacemaker.start(one)
-    wait_says(one, "Unless n2 is known to be dead, it has to start first", "3. Switch n2 on.")
+    wait_says(one, "Unless n2 is known to be dead, it must start first", "3. Switch n2 on.")
     waiting.stop()
     one.stop()
-    wait_says(one, "corosync is stopped", "it has to start first", "3. Switch n2 on.")
+    wait_says(one, "corosync is stopped", "it must start first", "3. Switch n2 on.")
     two.start()
     wait_says(two, "n1 may have missed writes", "n1 must stay out")
     pacemaker.start(two)
