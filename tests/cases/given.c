@@ -576,7 +576,7 @@ static void on_logged(char *rest)
 
     for (char *blank; (blank = strchr(rest, ' ')) != NULL;)
         *blank = '\t';
-    SET(line, "%lld000 %s", time_s, rest);
+    SET(line, "%lld000 %s\t", time_s, rest); /* a service may have no node */
     service_history_read_line(&services, line);
     facts.service_history = &services;
 }

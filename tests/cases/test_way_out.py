@@ -20,7 +20,7 @@ _WAITS = "vote=withheld peers=2 left_s=4294967295 wait=stale since=1798600000 cu
 _LOGS = {
     "none": [],
     "there": ["-900s running db n2 2"],
-    "here before": ["-900s running db n1 1", "-700s unknown db "],
+    "here before": ["-900s running db n1 1", "-700s unknown db"],
     "here after": ["-900s running db n2 2", "-500s running db n1 1"],
 }
 """What the service log says about the primary. n2 has left at -600s."""
@@ -48,7 +48,7 @@ def _probe(state):
 def _facts(state):
     facts = [f"probe {json.dumps(_probe(state))[1:-1]}", "event -1000s members 1 2", "event -600s members 1"]
     facts += ["missing n2", "logged -1000s begin", *(f"logged {line}" for line in _LOGS[state.log])]
-    facts.append(f"logged -100s {'pending' if state.pacemaker else 'unknown'} db ")
+    facts.append(f"logged -100s {'pending' if state.pacemaker else 'unknown'} db")
     if state.record == "stale":
         facts += [f"event -50s vote 0 {_WAITS.format(current=2)}", f"no-vote {_WAITS.format(current=2)}"]
     if not state.arbiter:
@@ -106,7 +106,7 @@ def test_guide_has_the_same_numbers_and_agents():
     way = next(filter(None, map(_way_out, _all_states().values())))
     for step, text in way[1:9]:
         beginning = re.match(r"[^,.]*(, run `[^`]*`)?", text)[0]
-        assert f"\n{step}. {beginning}" in section.replace("**", "")
+        assert f" {step}. {beginning}" in " ".join(section.replace("**", "").split())
     assert f"| {re.search('With (.*?), start all nodes', way[0][1])[1]} |" in section.replace("`", "")
 
 
@@ -142,6 +142,14 @@ def test_no_copy_is_called_old_against_the_facts():
         assert "n2 may have missed" not in said or state.log == "here after", state
         if _expected_beginning(state) == "n2 was the last primary":
             assert not re.search("n2 must stay out|[Kk]eep n2 out", said), state
+
+
+def test_current_node_without_quorum_also_waits_for_the_last_primary():
+    state = State(True, False, False, True, "current", True, "there")
+    for loss in ("no-arbiter network", "no-vote vote=undecided"):
+        facts = [*_facts(state), loss]
+        assert _findings(facts)["no_quorum"]["remedy"].startswith("n2 was the last primary")
+        assert "Bring n2 back" in " ".join(_run(facts, "notify").split())
 
 
 def test_idle_node_is_started_only_on_a_condition():

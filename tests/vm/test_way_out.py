@@ -53,7 +53,7 @@ def test_way_out__cancels_a_queued_start(make_machines):
     (stale.tree / "etc/systemd/system/cable.service").write_text(WAIT_FOR_CABLE)
     stale.must("systemctl enable cable")
     stale.shut_down()
-    start_current, _, _, start_stale, enable, *_ = rest = boot_and_stay_out(stale)
+    _, start_current, _, _, start_stale, enable, *_ = rest = boot_and_stay_out(stale)
     check(rest == waiting[2:] == printed_commands(stale)[2:], "the steps stay the same", f"{waiting}\n{rest}")
 
     current.boot()

@@ -220,6 +220,10 @@ static void add_order_after_stop(const struct facts *facts, struct words current
             last.names.text);
         return;
     }
+    if (last.place == PRIMARY_UNKNOWN && last.is_side_idle && stale_may_have_promotable(facts)) {
+        SAY(advice->text, " It is unknown which node has the latest data: first run `quorate`.");
+        return;
+    }
     SAY(advice->text,
         " If you shut the whole cluster down, the next start must begin with %s, which had quorum "
         "last. The others follow once the services have fully started.",

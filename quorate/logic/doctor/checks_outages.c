@@ -8,6 +8,7 @@
 #include "quorate/logic/doctor/start_order.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
 
 /* How long the resource manager may take to notice a node that has joined the ring. */
 #define MANAGER_JOIN_S 30
@@ -327,7 +328,7 @@ bool check_service_down(const struct facts *facts, struct finding *f)
         say_how_to_recover(facts, issue, f);
     } else if (issue->cause == CAUSE_FAILED) {
         SAY(f->what, "%s %s: it has failed, and no node has taken it over.", name.text, state);
-        if (issue->is_promoted && start_order_holds_any_back(facts))
+        if ((issue->is_promoted || stale_roles_are_hidden(facts)) && start_order_holds_any_back(facts))
             start_order_say_before_takeover(facts, f);
         say_how_to_recover(facts, issue, f);
     } else {

@@ -62,6 +62,41 @@ static struct sides find_sides(const struct facts *facts)
     return sides;
 }
 
+/* ---- the last primary ---- */
+
+/* Returns a clause such as "n2 was the last primary". */
+static struct words was_primary(const struct last_primary *last)
+{
+    struct words clause = last->names;
+
+    SAY(clause.text, clause.count == 1 ? " was the last primary" : " were the last primaries");
+    return clause;
+}
+
+/* Begins the remedy with the safe branch, and ends with the condition for the other one. */
+static void say_primary_first(const struct last_primary *last, struct finding *f)
+{
+    const char *names = last->names.text;
+
+    remedy_add(f,
+               "%s, and may have newer data. Bring %s back first. Leave this side idle until the services "
+               "have fully started there. " STALE_START_ALL,
+               was_primary(last).text, names);
+    remedy_branch(f, "If %s %s known to be dead, you can give up the writes that this side lacks:", names,
+                  last->names.count == 1 ? "is" : "are");
+    SAY(f->short_remedy, "%s. Bring %s back before you let this side take over.", was_primary(last).text,
+        names);
+}
+
+/* Adds how to start the resource manager. `where` is a phrase such as "here". */
+static void say_start_manager(const struct facts *facts, const char *where, struct finding *f)
+{
+    if (facts->services.manager[0] == '\0' || way_out_has_pacemaker(facts))
+        remedy_add(f, "Run `systemctl start pacemaker` %s.", where);
+    else
+        remedy_add(f, "Start %s %s.", facts->services.manager, where);
+}
+
 /* ---- a node without quorum ---- */
 
 static bool vote_is_elsewhere(const struct facts *facts)
@@ -116,6 +151,9 @@ static struct words bring_back(const struct facts *facts, const struct sides *si
 
 static bool current_nodes_are_too_few(const struct facts *facts, const struct sides *sides)
 {
+    if (facts->core.state == SOURCE_ABSENT)
+        return 2 * sides->current.count < facts_count_configured(events_nodes(facts)) &&
+               facts_device_rules(facts).algorithm != WIRE_ALGORITHM_LMS;
     return sides->current.count + facts->core.device_votes < facts->core.quorum;
 }
 
@@ -154,10 +192,19 @@ static void say_how_to_go_on(const struct facts *facts, const struct sides *side
 void start_order_say(const struct facts *facts, struct finding *f)
 {
     const struct sides sides = find_sides(facts);
+    const struct last_primary last = last_primary_find(facts);
     struct words leased = words_field(&facts->core, facts->device.presence, "extended");
 
+    /* This side had quorum last, but has had no primary. */
+    if (last.place == PRIMARY_AWAITED && !is_stale(facts)) {
+        say_primary_first(&last, f);
+        remedy_add(f, "`quorate` says how, once this node has quorum.");
+        if (facts->device.cause.vote != VOTE_UNDECIDED)
+            say_way_out(facts, f);
+        return;
+    }
     if (leased.count > 0 && !facts_missing_were_shut_down(facts))
-        remedy_add(f, "The services may be running on %s, without the arbiter.", leased.text);
+        remedy_add(f, "The services may be running on %s.", leased.text);
     if (vote_waits_for_data(&facts->device.cause))
         remedy_add(f, "The wait does not end by itself.");
     if (stale_may_have_promotable(facts) && stale_node_runs(facts) &&
@@ -180,6 +227,8 @@ void start_order_say_briefly(const struct facts *facts, struct finding *f)
         SAY(f->short_what, "%s may have newer data.", sides.current.text);
     else
         SAY(f->short_what, "%s had quorum last.", sides.current.text);
+    if (f->short_remedy[0] != '\0')
+        return;
     /* The steps and their exceptions do not fit into a notification. */
     if (stale_may_have_promotable(facts))
         SAY(f->short_remedy,
@@ -198,15 +247,6 @@ bool start_order_keeps_out(const struct facts *facts)
     return facts->core.state == SOURCE_ABSENT || start_order_matters(facts);
 }
 
-/* Returns a clause such as "n2 was the last primary". */
-static struct words was_primary(const struct last_primary *last)
-{
-    struct words clause = last->names;
-
-    SAY(clause.text, clause.count == 1 ? " was the last primary" : " were the last primaries");
-    return clause;
-}
-
 /*
  * States the condition for starting here, on a node that does not know whether its own copy is old. It does
  * not ask which node was the primary: after an unattended failover, people remember the one that crashed.
@@ -219,8 +259,8 @@ static void say_order_as_condition(const struct facts *facts, const char *units,
         remedy_add(f, "As far as this node has seen, %s, and may have newer data. " STALE_START_ALL,
                    was_primary(&last).text);
         way_out_say_keep_out(facts, f);
-        remedy_branch(f, "If the services have fully started on another node, or the last primary is known "
-                         "to be dead,");
+        remedy_branch(f, "If the services have fully started on another node, if `quorate` there asks for "
+                         "this node, or if the last primary is known to be dead,");
     } else {
         remedy_add(f, "The nodes that had quorum last have to start first, or an old copy may be promoted. "
                       "The status of Quorate's arbiter names them.");
@@ -234,15 +274,14 @@ static void say_order_as_condition(const struct facts *facts, const char *units,
 
 void start_order_say_start_node(const struct facts *facts, struct finding *f)
 {
+    const struct sides sides = find_sides(facts);
     struct words units = way_out_units(facts);
 
-    if (start_order_keeps_out(facts)) {
-        struct words current = find_sides(facts).current;
-
-        remedy_add(f, "%s may have newer data.", current.text);
+    if (start_order_keeps_out(facts) && !current_nodes_are_too_few(facts, &sides)) {
+        remedy_add(f, "%s may have newer data.", sides.current.text);
         way_out_say(facts, f);
         SAY(f->short_remedy, "%s may have newer data. Before you start anything, run `quorate doctor` here.",
-            current.text);
+            sides.current.text);
         return;
     }
     /* The steps for removing a node disable its units. */
@@ -260,7 +299,7 @@ void start_order_say_start_node(const struct facts *facts, struct finding *f)
 
 void start_order_say_start_manager(const struct facts *facts, bool everywhere, struct finding *f)
 {
-    struct words members = words_nodes(&facts->core, facts_is_member);
+    struct words members = words_nodes(&facts->core, facts_is_member), where = {0};
 
     if (start_order_keeps_out(facts)) {
         remedy_add(
@@ -272,11 +311,9 @@ void start_order_say_start_manager(const struct facts *facts, bool everywhere, s
         say_order_as_condition(facts, "pacemaker", f);
     } else {
         start_order_say_before_takeover(facts, f);
-        if (everywhere)
-            remedy_add(f, "Run `systemctl start pacemaker` on %s.",
-                       members.count > WORDS_LISTED_MAX ? "each node that is online" : members.text);
-        else
-            remedy_add(f, "Run `systemctl start pacemaker`.");
+        SAY(where.text, "on %s",
+            members.count > WORDS_LISTED_MAX ? "each node that is online" : members.text);
+        say_start_manager(facts, everywhere ? where.text : "here", f);
     }
 }
 
@@ -331,10 +368,13 @@ void start_order_say_stay_out(const struct facts *facts, struct finding *f)
     const char *name = f->subject.name;
 
     if (last.place == PRIMARY_UNKNOWN) {
-        remedy_add(f,
-                   "It is unknown which node has the latest data. Keep %s out until the services have "
-                   "fully started, or you have found the last primary: " FIND_PRIMARY ". " STALE_START_ALL,
-                   name, words_guide(GUIDE_REPLICATED_DATA).text);
+        remedy_add(f, "It is unknown which node has the latest data.");
+        if (last.is_side_idle)
+            remedy_add(f, "Start no services here, and keep %s out, until", name);
+        else
+            remedy_add(f, "Keep %s out until the services have fully started, or", name);
+        remedy_add(f, "you have found the last primary: " FIND_PRIMARY ". " STALE_START_ALL,
+                   words_guide(GUIDE_REPLICATED_DATA).text);
         SAY(f->short_remedy, "Before you start %s, run `quorate doctor` here.", name);
         return;
     }
@@ -350,25 +390,11 @@ void start_order_say_stay_out(const struct facts *facts, struct finding *f)
     if (last.place == PRIMARY_REPLACED)
         remedy_add(f, "If this side may have had no working replica, as after a failure, first read %s.",
                    words_guide(GUIDE_REPLICATED_DATA).text);
-    remedy_add(f, "If the services have failed, or are stopped on purpose, `crm_mon -1rf` shows that.");
+    if (way_out_has_pacemaker(facts))
+        remedy_add(f, "If the services have failed, or are stopped on purpose, `crm_mon -1rf` shows that.");
     SAY(f->short_remedy,
         "Unless you use " STALE_AGENTS_THAT_WAIT ", keep %s out until the services have fully started.",
         name);
-}
-
-/* Begins the remedy with the safe branch, and ends with the condition for the other one. */
-static void say_primary_first(const struct last_primary *last, struct finding *f)
-{
-    const char *names = last->names.text;
-
-    remedy_add(f,
-               "%s, and may have newer data. Bring %s back first. Leave this side idle until the services "
-               "have fully started there. " STALE_START_ALL,
-               was_primary(last).text, names);
-    remedy_branch(f, "If %s %s known to be dead, you can give up the writes that this side lacks:", names,
-                  last->names.count == 1 ? "is" : "are");
-    SAY(f->short_remedy, "%s. Bring %s back before you let this side take over.", was_primary(last).text,
-        names);
 }
 
 void start_order_say_come_first(const struct facts *facts, struct finding *f)
@@ -380,7 +406,7 @@ void start_order_say_come_first(const struct facts *facts, struct finding *f)
     if (own != NULL && own->reason == REASON_STANDBY)
         remedy_add(f, "Run `crm_standby -D -N %s`.", shell_word(own->name).text);
     else
-        remedy_add(f, "Run `systemctl start pacemaker` here.");
+        say_start_manager(facts, "here", f);
 }
 
 void start_order_say_before_takeover(const struct facts *facts, struct finding *f)
@@ -392,7 +418,11 @@ void start_order_say_before_takeover(const struct facts *facts, struct finding *
     if (!stale_may_have_promotable(facts) || outages_have_primary(facts) || (is_alone && !has_missing))
         return;
     last = last_primary_find(facts);
-    if (has_missing && last.place == PRIMARY_AWAITED) {
+    if (has_missing && fields_find(facts->device.cause.line, "newer") != NULL) {
+        remedy_add(f, "A missing node may have newer data. To keep it, first read %s.",
+                   words_guide(GUIDE_REPLICATED_DATA).text);
+        remedy_branch(f, "If you have given up those writes:");
+    } else if (has_missing && last.place == PRIMARY_AWAITED) {
         say_primary_first(&last, f);
     } else if (has_missing && last.place == PRIMARY_UNKNOWN) {
         remedy_add(f, "It is unknown which node has the latest data. First " FIND_PRIMARY ".",

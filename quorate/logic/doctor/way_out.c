@@ -26,7 +26,7 @@ struct way_out {
 /* ---- the units ---- */
 
 /* The unit's file counts too, because a probe that fails names no manager. */
-static bool has_pacemaker(const struct facts *facts)
+bool way_out_has_pacemaker(const struct facts *facts)
 {
     return strcmp(facts->services.manager, "Pacemaker") == 0 ||
            (facts->has_pacemaker_unit && stale_may_have_promotable(facts));
@@ -41,7 +41,7 @@ struct words way_out_units(const struct facts *facts)
 {
     struct words units = {0};
 
-    SAY(units.text, "%s%s", quorum_units(facts), has_pacemaker(facts) ? " pacemaker" : "");
+    SAY(units.text, "%s%s", quorum_units(facts), way_out_has_pacemaker(facts) ? " pacemaker" : "");
     return units;
 }
 
@@ -57,6 +57,8 @@ static void say_enable(const struct way_out *way, struct finding *f)
  * The units are disabled before they are stopped. Pacemaker fences its own node if a stop fails, and a
  * current node fences the stale one when it starts. The stale node would then boot and rejoin. The sync makes
  * sure that the change survives if fencing cuts the power.
+ *
+ * Only a current node's own log can show that it was idle while a stale node was the primary.
  */
 static void say_safe_steps(const struct way_out *way, struct finding *f)
 {
@@ -65,12 +67,13 @@ static void say_safe_steps(const struct way_out *way, struct finding *f)
     remedy_step(f, "On %s, run `systemctl disable %s && sync`.", stale, units);
     remedy_step(f, "On %s, run `systemctl stop %s`.", stale, units);
     remedy_step(f, "Switch %s on.", current);
-    remedy_step(f, "On %s, run `systemctl start %s`.", current, units);
+    remedy_step(f, "Unless `quorate` on %s names another primary, run `systemctl start %s` there.", current,
+                units);
     remedy_step(f, "On %s, wait until `quorate` says the services have fully started.", current);
     if (way->current.count > 1)
         SAY(f->remedy.text, " If those nodes do not reach each other, fix the network.");
     if (way->has_pacemaker)
-        SAY(f->remedy.text, " Repair any failure that `crm_mon -1rf` shows.");
+        SAY(f->remedy.text, " Repair any failure in `crm_mon -1rf`.");
     remedy_step(
         f,
         "If %s crashed as the primary, save its data, check the data on %s, and only then rebuild its copy.",
@@ -90,7 +93,7 @@ static void say_how_to_give_up(const struct facts *facts, const struct way_out *
 
     remedy_branch(f, "\nIf %s %s known to be dead, you can give up %s writes:", way->current.text,
                   is_one ? "is" : "are", is_one ? "its" : "their");
-    remedy_step(f, "See for yourself that %s off.", is_one ? "it is" : "each of them is");
+    remedy_step(f, "See for yourself %s off.", is_one ? "it is" : "each of them is");
     if (way->has_pacemaker)
         remedy_step(f, "On %s, run `systemctl disable pacemaker && sync && systemctl stop pacemaker`.",
                     stale);
@@ -98,7 +101,7 @@ static void say_how_to_give_up(const struct facts *facts, const struct way_out *
     remedy_step(f, "On %s, run `%s`.", way->stale.count == 1 ? stale : "one of those nodes",
                 rescue_command_for(events_nodes(facts), ids).text);
     if (way->has_pacemaker)
-        remedy_step(f, "Once there is quorum, run `systemctl start pacemaker` on %s.", stale);
+        remedy_step(f, "On %s, run `systemctl start pacemaker`.", stale);
     say_enable(way, f);
 }
 
@@ -132,7 +135,7 @@ static bool current_node_runs(const struct facts *facts)
 
 void way_out_say(const struct facts *facts, struct finding *f)
 {
-    struct way_out way = {.units = way_out_units(facts), .has_pacemaker = has_pacemaker(facts)};
+    struct way_out way = {.units = way_out_units(facts), .has_pacemaker = way_out_has_pacemaker(facts)};
     bool may_be_dead = !current_node_runs(facts), is_one;
 
     name_sides(facts, &way, f);

@@ -8,6 +8,8 @@
 
 #include "quorate/logic/doctor/finding.h"
 
+bool way_out_has_pacemaker(const struct facts *facts);
+
 /* Returns the systemd units that make this host a working node: "corosync corosync-qdevice pacemaker". */
 struct words way_out_units(const struct facts *facts);
 

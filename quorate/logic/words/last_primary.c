@@ -179,7 +179,7 @@ static enum primary_place decide(const struct facts *facts, const struct tally *
         return PRIMARY_UNKNOWN;
     if (!tally->ran_there)
         return tally->ran_here ? PRIMARY_HERE : PRIMARY_UNKNOWN;
-    if (is_idle(facts))
+    if (tally->result.is_side_idle)
         return tally->ran_here || tally->may_have_moved ? PRIMARY_UNKNOWN : PRIMARY_AWAITED;
     return is_taking_over(facts) ? PRIMARY_REPLACED : PRIMARY_UNKNOWN;
 }
@@ -187,7 +187,7 @@ static enum primary_place decide(const struct facts *facts, const struct tally *
 struct last_primary last_primary_find(const struct facts *facts)
 {
     const struct service_history *log = facts->service_history;
-    struct tally tally = {0};
+    struct tally tally = {.result.is_side_idle = is_idle(facts)};
 
     /* If nothing writes the log while corosync runs, it may be months old. */
     if (log == NULL || facts->history == NULL || events_nodes(facts)->own_id == 0 ||

@@ -26,6 +26,7 @@ struct last_primary {
     /* The missing nodes that were the last primary of some service, by index in events_nodes(). */
     bool is_node[FACTS_NODES_MAX];
     struct words names;
+    bool is_side_idle; /* all members are in standby, or this node runs no Pacemaker */
 };
 
 /* Returns whether an old copy could be promoted, and this node is apart from others, or stopped. */

@@ -153,9 +153,9 @@ struct words stale_order_exceptions(struct words current)
     struct words exceptions = {0};
 
     SAY(exceptions.text,
-        STALE_START_ALL
-        " If %s%s may have had no working replica when another node was last the primary, as in standby, "
-        "first read %s.",
+        STALE_START_ALL " If %s%s may have had no working replica when another node was last the primary, as "
+                        "in standby or without Pacemaker, "
+                        "first read %s.",
         current.count == 1 ? "" : "one of ", current.text, words_guide(GUIDE_REPLICATED_DATA).text);
     return exceptions;
 }
