@@ -160,8 +160,7 @@ static int read_configuration(const struct core_settings *settings, struct confi
     if (strcmp(loaded->config.crypto_hash, "none") == 0)
         log_line(LOG_WARNING,
                  "The ring is not encrypted: anyone on its network, and any user of a node, can pose as a "
-                 "node and take over the cluster. Make a key with corosync-keygen, copy it to all nodes, and "
-                 "set transport: knet, crypto_cipher: aes256 and crypto_hash: sha256 in the totem section");
+                 "node and take over the cluster. To encrypt it, follow " Q_DOCDIR "/howto/ring-key.md");
     if (chdir(loaded->config.system.state_dir) == 0)
         return 0;
     (void)q_fail(&why, Q_ERR_IO,

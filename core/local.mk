@@ -67,6 +67,7 @@ libcore_logic_a_SOURCES += \
 	core/config/conf_report.c \
 	core/config/conf_values.c \
 	core/config/config_check.c \
+	core/config/config_encryption.c \
 	core/config/config_links.c \
 	core/config/config_logging.c \
 	core/config/config_nodes.c \

@@ -35,6 +35,7 @@ enum conf_fact_kind {
     CONF_FACT_GROUP = 'g',
     /* The size of a key file in bytes, counted up to CORE_KEY_SIZE_MAX. */
     CONF_FACT_KEY_FILE = 'k',
+    CONF_FACT_FILE = 'f',      /* whether a file exists and is not empty, even if it cannot be read */
     CONF_FACT_DIRECTORY = 'd', /* whether a directory can be entered */
     CONF_FACT_LOG_FILE = 'l'   /* whether a log file can be opened for writing */
 };

@@ -215,8 +215,7 @@ static void check_transport(struct config_reading *r, size_t link_count)
         config_fail(r, CONF_STAGE_READ, "totem.transport", "use knet, or one ring0_addr per node",
                     "totem.transport is %s, which supports one link, not %zu", transport, link_count);
     if (strcmp(config->crypto_cipher, "none") != 0 || strcmp(config->crypto_hash, "none") != 0)
-        config_fail(r, CONF_STAGE_READ, "totem.transport",
-                    "use knet, or remove crypto_cipher, crypto_hash and secauth",
+        config_fail(r, CONF_STAGE_READ, "totem.transport", "use knet",
                     "totem.transport is %s, which cannot encrypt or authenticate", transport);
 }
 

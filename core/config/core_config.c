@@ -9,7 +9,6 @@
 #include "core/config/conf_values.h"
 #include "core/config/config_internal.h"
 
-#define KEY_FILE_DEFAULT Q_CONFDIR "/authkey"
 #define STATE_DIR_DEFAULT Q_STATEDIR "/corosync"
 #define LINK_MODE_LENGTH_MAX 63
 
@@ -117,7 +116,8 @@ static bool read_transport(struct config_reading *r)
     else if (strcmp(text, "udp") == 0)
         r->config->transport = CORE_TRANSPORT_UDP;
     else
-        config_fail_word(r, CONF_STAGE_READ, "totem.transport", text, "use knet, udpu or udp");
+        config_fail_word(r, CONF_STAGE_READ, "totem.transport", text,
+                         "use knet; udpu and udp work too, but not with the usual builds of corosync 3.2");
     return r->report->error_count == 0;
 }
 
@@ -148,7 +148,7 @@ static void read_key(struct config_reading *r)
     size_t size;
 
     if (key_file != NULL || key_text == NULL) {
-        config->key_file = key_file != NULL ? key_file : config_keep(r, KEY_FILE_DEFAULT);
+        config->key_file = key_file != NULL ? key_file : config_keep(r, CORE_KEY_FILE_DEFAULT);
         check_key_file(r, key_file != NULL ? "totem.keyfile" : NULL);
         return;
     }

@@ -23,6 +23,7 @@
 #define CORE_NODES_MAX 384 /* as many as a ring message has room for */
 #define CORE_KEY_SIZE_MIN 128
 #define CORE_KEY_SIZE_MAX 4096
+#define CORE_KEY_FILE_DEFAULT Q_CONFDIR "/authkey"
 #define CORE_KEY_FILE_ADVICE "copy it from another node, or run corosync-keygen for a new cluster"
 #define CORE_PORT_DEFAULT 5405
 

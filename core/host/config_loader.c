@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/os/file.h"
+#include "core/config/config_encryption.h"
 #include "core/config/config_reload.h"
 #include "core/host/host_facts.h"
 
@@ -101,6 +102,8 @@ static enum q_err load_once(struct config_loaded *loaded, const char *path, cons
         return uidgid_err;
     if (err == Q_OK && live != NULL)
         err = config_reload_keep_fixed(&loaded->map, live, &loaded->report);
+    if (err == Q_OK)
+        err = config_encryption_settle(&loaded->map, live, facts, &loaded->report);
     if (err != Q_OK)
         return err;
     return core_config_read(&loaded->config, &loaded->map, facts, &loaded->report);

@@ -233,6 +233,12 @@ void host_facts_look_up(enum conf_fact_kind kind, const char *name, struct conf_
     case CONF_FACT_KEY_FILE:
         find_key_file(name, fact);
         break;
+    case CONF_FACT_FILE: {
+        struct stat st;
+
+        fact->found = stat(name, &st) == 0 && st.st_size > 0;
+        break;
+    }
     case CONF_FACT_LOG_FILE:
     case CONF_FACT_DIRECTORY: {
         int error = kind == CONF_FACT_LOG_FILE ? try_log_file(name) : try_directory(name);

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from packages.system import configure_node, install, must
+from packages.system import configure_node, install, must, run
 
 DEBS = "./build/packages/*/quorate-*.deb ./build/packages/node/quorate_*.deb"
 OURS = "quorate-arbiter quorate-device quorate-core"
@@ -101,6 +101,16 @@ def test_pcs_sees_and_kills_the_core(configured):
         pcs cluster kill
         while pgrep -x corosync; do sleep 0.2; done"""
     )
+
+
+def test_upgrade_is_refused_while_the_new_core_would_not_start(configured):
+    upgrade = "dpkg --install build/packages/core/quorate-core_*.deb"
+    must("corosync-keygen")
+    status, output = run(upgrade)
+    assert status != 0 and run("corosync -t")[1] in output
+    assert having_status("installed", "quorate-core")
+    must("sed -i '/^totem {/a secauth: off' /etc/corosync/corosync.conf && corosync -t")
+    must(upgrade)
 
 
 def test_change_to_upstreams_packages_and_back(configured):

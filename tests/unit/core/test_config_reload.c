@@ -278,3 +278,38 @@ TEST(reload_notifies_trackers_of_key_changes_in_a_fixed_order)
     assert_int_equal(changes.items[3].event, CMAP_ON_MODIFY);
     assert_string_equal(live_text("own.key"), "set by a client");
 }
+
+/* ---- a file that does not say whether the ring is encrypted ---- */
+
+static void restart(const char *text)
+{
+    tear_down(NULL);
+    config_host_loaded_init(&next);
+    start(text);
+}
+
+TEST(reload_after_a_key_has_appeared_is_applied_and_stays_in_plain_text)
+{
+    load_good(conf("keyfile: /key128\ntoken: 5000\n", ONE, TWO, ""), 1);
+    assert_non_null(strstr(next.report.items[0].advice, "\"secauth: on\" or \"secauth: off\""));
+    assert_string_equal(next.config.crypto_hash, "none");
+    assert_int_equal(next.config.totem.token_ms, 5000);
+}
+
+TEST(reload_without_the_keys_of_encryption_keeps_the_cipher_in_use)
+{
+    restart(conf("crypto_cipher: aes128\ncrypto_hash: sha1\nkeyfile: /key128\n", ONE, TWO, ""));
+    load_good(conf("keyfile: /key128\n", ONE, TWO, ""), 1);
+    assert_string_equal(next.config.crypto_cipher, "aes128");
+    assert_string_equal(next.config.crypto_hash, "sha1");
+    assert_string_equal(cmap_store_text(&next.map.keys, "totem.crypto_hash"), "sha1");
+}
+
+TEST(reload_turns_encryption_off_if_the_file_says_so_or_the_key_is_gone)
+{
+    restart(conf("secauth: on\nkeyfile: /key128\n", ONE, TWO, ""));
+    load_good(conf("secauth: off\nkeyfile: /key128\n", ONE, TWO, ""), 0);
+    assert_string_equal(next.config.crypto_hash, "none");
+    load_good(conf("keyfile: /missing\n", ONE, TWO, ""), 0);
+    assert_string_equal(next.config.crypto_hash, "none");
+}

@@ -75,7 +75,8 @@ def _refused(cluster, old, new, *words):
 def test_core_reload_refused_by_libknet__changes_nothing(lab):
     """Ping timers and a cipher that libknet refuses, and a log file that cannot be opened: the reload fails with the
     reason, no key changes, and no node notices."""
-    cluster = lab.cluster(nodes=2, device=False, links=2, token_ms=1000, cores={1: "ours", 2: "ours"}, start=False)
+    options = {"links": 2, "token_ms": 1000, "totem": {"secauth": "off"}}
+    cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, start=False, **options)
     for node in cluster.nodes.values():
         node.host.path("etc", "authkey").write_bytes(b"k" * 256)
         node.host.run(["/usr/bin/mount", "--bind", "/dev/null", f"{_PLUGINS}/crypto_openssl.so"], ok=True)
@@ -95,7 +96,7 @@ def test_core_reload_refused_by_libknet__changes_nothing(lab):
     third = node.replace(".1\n", ".3\n").replace("nodeid: 1", "nodeid: 3").replace("name: n1", "name: n3")
     _refused(
         cluster,
-        "token: 1000\n    token_coefficient: 0\n}\nnodelist {\n",
+        "token: 1000\n    token_coefficient: 0\n    secauth: off\n}\nnodelist {\n",
         f"token: 1200\n    {crypto}\n}}\nnodelist {{\n{third}",
         "openssl",
     )

@@ -26,6 +26,8 @@ it notices in time that the link is gone."""
 
 def _cluster(lab, letters, transport, start=True, **options):
     cores = {i + 1: _LETTERS[letter] for i, letter in enumerate(letters)}
+    if transport == "knet":
+        options["totem"] = {"secauth": "off", **options.get("totem", {})}  # the crypto_* keys override it
     cluster = lab.cluster(nodes=len(letters), device=False, cores=cores, transport=transport, start=False, **options)
     for node in cluster.nodes.values():
         node.host.path("etc", "authkey").write_bytes(_KEYS[0])

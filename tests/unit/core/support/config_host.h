@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "core/config/config_encryption.h"
 #include "core/config/config_reload.h"
 #include "core/config/core_config.h"
 
@@ -86,6 +87,9 @@ static inline void config_host_answer(enum conf_fact_kind kind, const char *text
     case CONF_FACT_HOST_NAME:
         fact->no_answer = strcmp(text, CONFIG_HOST_SILENT_ADDRESS) == 0;
         return;
+    case CONF_FACT_FILE:
+        fact->found = fact->number > 0;
+        return;
     case CONF_FACT_KEY_FILE:
     case CONF_FACT_LOG_FILE:
     case CONF_FACT_DIRECTORY:
@@ -134,6 +138,8 @@ static inline enum q_err config_host_load_at(struct config_host_loaded *loaded, 
         err = conf_map_read(&loaded->map, "/etc/conf", text, size, false, &facts, &loaded->report);
         if (err == Q_OK && live != NULL)
             err = config_reload_keep_fixed(&loaded->map, live, &loaded->report);
+        if (err == Q_OK)
+            err = config_encryption_settle(&loaded->map, live, &facts, &loaded->report);
         if (err == Q_OK)
             err = core_config_read(&loaded->config, &loaded->map, &facts, &loaded->report);
         if (err != Q_ERR_AGAIN)
