@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
+#include "quorate/gather/gather.h"
 #include "quorate/logic/facts/settings.h"
 
 /* ---- addresses ---- */
@@ -125,15 +126,15 @@ static void digest(const void *key, size_t size, char text[ENROLLEE_KEY_SIZE])
 /* Ignores the key if the ring does not use crypto, because an unused key may differ between the nodes. */
 void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[ENROLLEE_KEY_SIZE])
 {
-    const char *hash = file->value[CONF_HASH], *path = file->value[CONF_KEYFILE];
+    const char *path = file->value[CONF_KEYFILE];
     char value[CONF_VALUE_SIZE];
     struct q_buf key = {0};
-    bool has_no_key =
-        hash[0] != '\0' ? strcmp(hash, "none") == 0 : strcmp(file->value[CONF_SECAUTH], "on") != 0;
+    enum encryption by_default =
+        file->known && facts_leaves_encryption_open(file) ? gather_default_encryption() : ENCRYPTION_OFF;
     const char *key_file = path[0] != '\0' ? path : Q_CONFDIR "/authkey";
 
     out[0] = '\0';
-    if (has_no_key)
+    if (facts_encryption(file, by_default) != ENCRYPTION_ON)
         return;
     if (path[0] == '\0' && conf_value(q_buf_bytes(text), text->size, "totem.key", value))
         digest(value, strlen(value), out);

@@ -239,10 +239,22 @@ static bool report_syntax_error(struct boot_facts *boot)
     return event == CONF_EVENT_ERROR;
 }
 
-/* Runs `corosync -t`. Each run logs an alarming exit message, so files that have passed are not retested. */
+static const char *key_file(const struct facts *facts)
+{
+    const char *path = facts->file.value[CONF_KEYFILE];
+
+    return path[0] != '\0' ? path : Q_CONFDIR "/authkey";
+}
+
+/*
+ * Runs `corosync -t`. Each run logs an alarming exit message, so files that have passed are not retested. If
+ * the file does not say whether to encrypt, a new key is enough to keep our core from starting.
+ */
 static void test_file(const struct facts *facts, struct boot_facts *boot)
 {
-    static const char files[] = "{" COROSYNC_CONF "," Q_CONFDIR "/uidgid.d/*,/etc/passwd,/etc/group}";
+    const char *key = facts_leaves_encryption_open(&facts->file) ? key_file(facts) : "";
+    const char *files =
+        kept_text("{" COROSYNC_CONF "," Q_CONFDIR "/uidgid.d/*,/etc/passwd,/etc/group,%s}", key);
     uint64_t digest;
     int status;
 
@@ -278,11 +290,10 @@ static void examine_file(const struct facts *facts, struct boot_facts *boot)
 /* Returns the path of the ring's key file, or NULL if it uses none. */
 static const char *key_path(const struct facts *facts)
 {
-    const char *path = facts->file.value[CONF_KEYFILE];
-
-    if (!facts_is_encrypted(&facts->file) || settings_get(&facts->file_settings, "totem.key")[0] != '\0')
+    if (facts_encryption(&facts->file, facts->core.default_encryption) != ENCRYPTION_ON ||
+        settings_get(&facts->file_settings, "totem.key")[0] != '\0')
         return NULL;
-    return path[0] != '\0' ? path : Q_CONFDIR "/authkey";
+    return key_file(facts);
 }
 
 bool gather_key_has_changed(const struct facts *facts)

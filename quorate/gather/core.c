@@ -14,12 +14,15 @@
 #include "common/base/printable.h"
 #include "common/daemon/pid_lock.h"
 #include "common/log/condition.h"
+#include "common/os/capture.h"
 #include "common/os/qb_listener.h"
+#include "quorate/gather/evidence.h"
 #include "quorate/gather/gather.h"
 #include "quorate/gather/votes.h"
 #include "quorate/logic/facts/settings.h"
 
 #define CMAP_TEXT_SIZE 4096 /* longer values are not shown */
+#define VERSION_TIMEOUT_MS 2000
 
 /* ---- values of cmap ---- */
 
@@ -317,6 +320,33 @@ static void read_statistics(cmap_handle_t statistics, struct core_facts *core)
     read_conditions(statistics, &core->conditions);
 }
 
+/* ---- the program ---- */
+
+/*
+ * Neither cmap nor libknet's counters can tell: cmap shows no defaults for the keys of encryption, and the
+ * counters outlast a reload. But `corosync -v` lists a feature of those builds that encrypt by default.
+ */
+enum encryption gather_default_encryption(void)
+{
+    static const char feature[] = " enforce_encryption";
+    const char *program =
+        pid_lock_is_held(CORE_PID_FILE) ? evidence_in_proc(CORE_PID_FILE, "exe") : "corosync";
+    struct capture run = {.argv = (const char *[]){program, "-v", NULL},
+                          .mode = CAPTURE_OUTPUT,
+                          .timeout_ms = VERSION_TIMEOUT_MS,
+                          .cancel_fd = -1};
+    enum encryption result = ENCRYPTION_UNKNOWN;
+
+    if (capture_run(&run) == Q_OK && run.status == 0 && run.output.size > 0) {
+        bool has_feature =
+            memmem(q_buf_bytes(&run.output), run.output.size, feature, strlen(feature)) != NULL;
+
+        result = has_feature ? ENCRYPTION_ON : ENCRYPTION_OFF;
+    }
+    q_buf_fini(&run.output);
+    return result;
+}
+
 /* ---- connections ---- */
 
 /*
@@ -327,7 +357,8 @@ static struct {
     cmap_handle_t cmap, statistics;
     votequorum_handle_t votequorum;
     votequorum_ring_id_t ring; /* the newest ring that votequorum has reported */
-} corosync;
+    enum encryption default_encryption;
+} corosync = {.default_encryption = ENCRYPTION_UNKNOWN};
 
 static void disconnect_cmap(void)
 {
@@ -345,6 +376,7 @@ static void disconnect(void)
         votequorum_finalize(corosync.votequorum);
     corosync.has_votequorum = false;
     corosync.ring = (votequorum_ring_id_t){0};
+    corosync.default_encryption = ENCRYPTION_UNKNOWN;
 }
 
 /*
@@ -442,6 +474,9 @@ void gather_core(struct facts *facts)
     for (int key = 0; key < CONF_KEY_COUNT; key++)
         text(cmap, conf_key_names[key], core->running.value[key]);
     core->running.known = true;
+    if (corosync.default_encryption == ENCRYPTION_UNKNOWN && facts_leaves_encryption_open(&core->running))
+        corosync.default_encryption = gather_default_encryption();
+    core->default_encryption = corosync.default_encryption;
     core->own_id = (uint32_t)number(cmap, "runtime.votequorum.this_node_id");
     core->waits_for_all = number(cmap, "runtime.votequorum.wait_for_all_status") != 0;
     core->expected_votes_barrier = (uint32_t)number(cmap, "runtime.votequorum.ev_barrier");

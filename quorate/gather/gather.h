@@ -123,6 +123,12 @@ void gather_keep_recording(uint64_t timeout_ms);
  */
 bool gather_key_has_changed(const struct facts *facts);
 
+/*
+ * Asks corosync's program whether it encrypts if corosync.conf does not say. That is the running program,
+ * which only root may run, or else the installed one.
+ */
+enum encryption gather_default_encryption(void);
+
 /* Returns whether the running device's options name certificates other than the usual ones. */
 bool gather_device_has_own_store(void);
 

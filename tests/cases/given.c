@@ -54,6 +54,7 @@ static int64_t number(const char *text)
         int64_t value;
     } constants[] = {{"yes", 1},
                      {"no", 0},
+                     {"unknown", ENCRYPTION_UNKNOWN},
                      {"forever", WIRE_FOREVER_S},
                      {"silent", SOURCE_SILENT},
                      {"absent", SOURCE_ABSENT},
@@ -126,7 +127,7 @@ static const struct field fields[] = {
     FACT(device.presence), FACT(device.presence_since), FACT(device.extended_left_s), FACT(device.promised),
     FACT(device.elected), FACT(device.votes_yes), FACT(device.was_closed_cleanly),
     FACT(device.arbiter_is_local), FACT(device.has_agreement), FACT(device.weight.is_known),
-    FACT(core.wait_for_all),
+    FACT(core.wait_for_all), FACT(core.default_encryption),
     FACT(device.weights.count), FACT(device.is_busy), FACT(arbiter.is_busy),
     FACT(device_unit.starts_at_boot),
 

@@ -168,6 +168,26 @@ static const char *or_not_set(const char *value)
     return value[0] != '\0' ? value : "not set";
 }
 
+/* Returns whether the lines that say if the running ring is encrypted have been deleted from the file. */
+static bool file_has_lost_encryption(const struct facts *facts)
+{
+    const struct config_file_facts *running = &facts->core.running;
+
+    return facts_leaves_encryption_open(&facts->file) && !facts_leaves_encryption_open(running) &&
+           !text_starts_with(running->value[CONF_TRANSPORT], "udp");
+}
+
+/* Returns whether the file would move a ring from knet to udp or udpu, or from encryption to plain text. */
+static bool file_leads_to_plain_text(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+
+    if (text_starts_with(facts->file.value[CONF_TRANSPORT], "udp"))
+        return !text_starts_with(core->running.value[CONF_TRANSPORT], "udp");
+    return facts_encryption(&facts->file, ENCRYPTION_UNKNOWN) == ENCRYPTION_OFF &&
+           facts_encryption(&core->running, core->default_encryption) == ENCRYPTION_ON;
+}
+
 bool check_file_not_read(const struct facts *facts, struct finding *f)
 {
     struct setting_difference one;
@@ -190,7 +210,17 @@ bool check_file_not_read(const struct facts *facts, struct finding *f)
     else
         SAY(f->evidence, "%s is %s in the file, and %s in corosync.", one.key, or_not_set(one.written),
             or_not_set(one.used));
-    if (strcmp(one.key, "totem.cluster_name") == 0 || strcmp(one.key, "totem.transport") == 0) {
+    if (file_leads_to_plain_text(facts))
+        remedy_add(f,
+                   "With this file the ring would be in plain text, which the usual builds of corosync 3.2 "
+                   "refuse, like udp and udpu. If a node runs such a build, undo the change. "
+                   "The rest applies only if none does.");
+    if (file_has_lost_encryption(facts)) {
+        remedy_add(f, "Put the lines with secauth, crypto_cipher or crypto_hash back into corosync.conf. "
+                      "Without them, corosync 3.2 usually encrypts, 3.1 does not, and Quorate's core does "
+                      "not start if a key exists.");
+        remedy_act(facts, REMEDY_EDIT, f);
+    } else if (strcmp(one.key, "totem.cluster_name") == 0 || strcmp(one.key, "totem.transport") == 0) {
         remedy_add(f,
                    "A reload cannot change this setting, and a node that starts with it cannot join the "
                    "others. Undo the change, or plan an outage: stop corosync on all nodes, then start it.");
@@ -226,16 +256,19 @@ bool check_not_encrypted(const struct facts *facts, struct finding *f)
 {
     const struct config_file_facts *conf = &facts->core.running;
 
-    if (!conf->known || facts_is_encrypted(conf))
+    if (!conf->known || facts_encryption(conf, facts->core.default_encryption) != ENCRYPTION_OFF)
         return false;
     SAY(f->what, "The nodes talk to each other in plain text: anyone on their network can read the traffic "
                  "and pose as a node. Any user of a node can pose as one too, and take over the cluster.");
     remedy_add(f, "Plan an outage, and then:");
+    /* This comes first, because our core does not start with a key and a file that does not mention it. */
+    remedy_edit_steps(facts, REMEDY_EDIT, "Set secauth: off in the totem section of corosync.conf, for now.",
+                      f);
     remedy_step(f, "On one node, make a key with `corosync-keygen`.");
     remedy_step(f, "Copy /etc/corosync/authkey from there to all nodes.");
     remedy_edit_steps(facts, REMEDY_STOP_CLUSTER,
-                      "Set transport: knet, crypto_cipher: aes256 and crypto_hash: sha256 in the totem "
-                      "section of corosync.conf.",
+                      "Set transport: knet, secauth: on, crypto_cipher: aes256 and crypto_hash: sha256 in "
+                      "the totem section of corosync.conf.",
                       f);
     return true;
 }

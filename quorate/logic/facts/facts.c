@@ -110,10 +110,22 @@ static bool is_set(const struct config_file_facts *conf, enum conf_key key)
     return conf->value[key][0] != '\0' && strcmp(conf->value[key], "none") != 0;
 }
 
-bool facts_is_encrypted(const struct config_file_facts *conf)
+bool facts_leaves_encryption_open(const struct config_file_facts *conf)
 {
-    return is_set(conf, CONF_CIPHER) || is_set(conf, CONF_HASH) ||
-           strcmp(conf->value[CONF_SECAUTH], "on") == 0;
+    return !text_starts_with(conf->value[CONF_TRANSPORT], "udp") && conf->value[CONF_SECAUTH][0] == '\0' &&
+           conf->value[CONF_CIPHER][0] == '\0' && conf->value[CONF_HASH][0] == '\0';
+}
+
+enum encryption facts_encryption(const struct config_file_facts *conf, enum encryption by_default)
+{
+    if (facts_leaves_encryption_open(conf))
+        return by_default;
+    if (is_set(conf, CONF_CIPHER) || is_set(conf, CONF_HASH))
+        return ENCRYPTION_ON;
+    /* "crypto_hash: none" overrides secauth, and corosync has no cipher without a hash. */
+    if (strcmp(conf->value[CONF_SECAUTH], "on") == 0 && conf->value[CONF_HASH][0] == '\0')
+        return ENCRYPTION_ON;
+    return ENCRYPTION_OFF;
 }
 
 enum obstacle facts_obstacle(const struct facts *facts)

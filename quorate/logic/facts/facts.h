@@ -94,6 +94,9 @@ struct config_file_facts {
     char value[CONF_KEY_COUNT][FACTS_TEXT_SIZE]; /* "" if the key is not set */
 };
 
+/* Whether the ring's traffic is protected by a key. */
+enum encryption { ENCRYPTION_OFF, ENCRYPTION_ON, ENCRYPTION_UNKNOWN };
+
 /* The path from this node to another over one network. */
 struct link_facts {
     bool known;
@@ -182,6 +185,7 @@ struct core_facts {
     bool reload_refused;                /* the latest corosync-cfgtool -R failed on this node */
     char reload_error[FACTS_TEXT_SIZE]; /* why the reload failed, if corosync says */
     struct config_file_facts running;
+    enum encryption default_encryption; /* found out only if `running` leaves that to the program */
     struct settings_facts settings;
     struct ring_facts ring;
     struct interface_facts interfaces[FACTS_LINKS_MAX]; /* indexed by link number */
@@ -595,8 +599,10 @@ const struct config_file_facts *facts_conf(const struct facts *facts);
 bool facts_device_is_configured(const struct facts *facts);
 bool facts_tls_is_off(const struct facts *facts);
 
-/* Returns whether the ring uses a key. */
-bool facts_is_encrypted(const struct config_file_facts *conf);
+/* Returns whether the transport is knet, and none of secauth, crypto_cipher and crypto_hash is set. */
+bool facts_leaves_encryption_open(const struct config_file_facts *conf);
+/* Returns whether a ring with these settings is encrypted. `by_default` applies if they leave that open. */
+enum encryption facts_encryption(const struct config_file_facts *conf, enum encryption by_default);
 
 /*
  * Returns why the device cannot connect to its arbiter, based on a test connection or on the device's own
