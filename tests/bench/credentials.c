@@ -94,10 +94,11 @@ static X509 *issue(struct ca *ca, const char *common_name, EVP_PKEY *key)
     return cert;
 }
 
-/* Generates a key. `kind` is "RSA", or the name of an elliptic curve. */
+/* Generates a key. `kind` is "RSA", "RSA-" and a size in bits, or the name of an elliptic curve. */
 static EVP_PKEY *make_key(const char *kind)
 {
-    EVP_PKEY *key = strcmp(kind, "RSA") == 0 ? EVP_RSA_gen(KEY_BITS) : EVP_EC_gen(kind);
+    unsigned long bits = strncmp(kind, "RSA-", 4) == 0 ? strtoul(kind + 4, NULL, 10) : KEY_BITS;
+    EVP_PKEY *key = strncmp(kind, "RSA", 3) == 0 ? EVP_RSA_gen(bits) : EVP_EC_gen(kind);
     if (key == NULL)
         die("cannot make a key");
     return key;
@@ -155,7 +156,8 @@ static void write_clusters(const char *dir, struct ca *ca, unsigned count, EVP_P
 int main(int argc, char **argv)
 {
     if (argc != 3 && argc != 5)
-        die("usage: bench-credentials DIRECTORY CLUSTER-COUNT [ARBITER-KEY CLUSTER-KEY]; keys: RSA, P-256");
+        die("usage: bench-credentials DIRECTORY CLUSTER-COUNT [ARBITER-KEY CLUSTER-KEY]; keys: RSA, "
+            "RSA-3072, P-256");
     unsigned long count = strtoul(argv[2], NULL, 10);
     if (count == 0 || count > BENCH_CLUSTERS_MAX)
         die("cluster count out of range");

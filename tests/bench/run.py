@@ -49,9 +49,9 @@ def raise_fd_limit():
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 
 
-def make_credentials(directory, clusters):
+def make_credentials(directory, clusters, arbiter_key="RSA"):
     log(f"certificates for {clusters} clusters")
-    subprocess.run([BUILD / "tests/bench/bench-credentials", directory, str(clusters)], check=True)
+    subprocess.run([BUILD / "tests/bench/bench-credentials", directory, str(clusters), arbiter_key, "RSA"], check=True)
     nssdb = directory / "nssdb"
     nssdb.mkdir()
     for command in (
@@ -113,7 +113,7 @@ class Server:
         return [dict(result, server=self.name) for result in results]
 
 
-def arbiter_command(program, **own_files):
+def arbiter_command(program, *options, **own_files):
     """Everything the arbiter writes goes into `files`; own_files: settings that only ours has."""
 
     def command(port, files):
@@ -125,14 +125,18 @@ def arbiter_command(program, **own_files):
             **{setting: f"{files}/{name}" for setting, name in own_files.items()},
         }
         joined = ",".join(f"{key}={value}" for key, value in settings.items())
-        return [program, "-f", "-4", "-l", "127.0.0.1", "-p", str(port), "-s", "req", "-S", joined]
+        return [program, "-f", "-4", "-l", "127.0.0.1", "-p", str(port), "-s", "req", "-S", joined, *options]
 
     return command
 
 
+def bare_command(credentials):
+    return lambda port, _: [BUILD / "tests/bench/bench-tls-reference", str(port), credentials]
+
+
 def servers(args, credentials):
     known = {
-        report.BARE: lambda port, _: [BUILD / "tests/bench/bench-tls-reference", str(port), credentials],
+        report.BARE: bare_command(credentials),
         report.OURS: arbiter_command(args.ours, state_dir="state", durable_dir="durable"),
         report.UPSTREAM: arbiter_command(UPSTREAM),
     }
@@ -192,6 +196,12 @@ def measure_upstream(server, clients):
     return server.measure(clients, ["connect"], connect_s=60)
 
 
+def scratch():
+    """Grants are normally kept in /run, which is memory; here, too, they are in memory."""
+    in_memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+    return tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=in_memory)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--quick", action="store_true", help="200 clients only, under a minute")
@@ -203,9 +213,7 @@ def main():
 
     raise_fd_limit()
     begin = time.monotonic()
-    # Grants are normally kept in /run, which is memory; here, too, they are in memory.
-    in_memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
-    with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=in_memory) as directory:
+    with scratch() as directory:
         credentials = pathlib.Path(directory)
         make_credentials(credentials, 100 if args.quick else report.SIZES[-1] // 2)
         found = servers(args, credentials)
