@@ -90,6 +90,7 @@ libshell_a_SOURCES = \
 	common/tls/message_stream.c \
 	common/tls/peer_names.c \
 	common/tls/pem_text.c \
+	common/tls/preference.c \
 	common/tls/verify.c \
 	common/tls/vetting.c
 if STATIC

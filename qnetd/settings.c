@@ -4,6 +4,7 @@
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/well_known.h"
 #include "common/os/arbiter_paths.h"
@@ -33,6 +34,21 @@ static void set_defaults(struct settings *settings)
     arbiter_settings_default(&settings->logic);
 }
 
+/* Adds a value of cert_nickname. Those beyond the limit are only counted, for read_options() to refuse. */
+static void add_nickname(void *context, const char *nickname)
+{
+    struct settings *settings = context;
+
+    for (size_t i = 0; i < MIN(settings->nickname_count, SETTINGS_NICKNAMES_MAX); i++) {
+        if (strcmp(settings->nicknames[i], nickname) == 0)
+            return;
+    }
+    if (settings->nickname_count < SETTINGS_NICKNAMES_MAX)
+        settings->nicknames[settings->nickname_count] = nickname;
+    settings->nickname_count++;
+    settings->nss.nickname = settings->nicknames[0];
+}
+
 static enum q_err read_options(struct settings *settings, int argc, char **argv, struct q_failure *why)
 {
     static const char *const leases[] = {"upstream", "strict", NULL};
@@ -44,7 +60,7 @@ static enum q_err read_options(struct settings *settings, int argc, char **argv,
         {0, "max_client_send_size", .number32 = &settings->logic.maximum_reply_size, .min = 16},
         {0, "max_client_receive_size", .number32 = &settings->logic.maximum_request_size, .min = 16},
         {0, "nss_db_dir", .text = &settings->nss.dir},
-        {0, "cert_nickname", .text = &settings->nss.nickname},
+        {0, "cert_nickname", .take = add_nickname, .context = settings},
         {0, "heartbeat_interval_min", .number32 = &settings->logic.heartbeat_ms_min, .min = 1},
         {0, "heartbeat_interval_max", .number32 = &settings->logic.heartbeat_ms_max, .min = 1},
         {0, "dpd_enabled", .on_off = &settings->logic.dpd_enabled},
@@ -93,6 +109,9 @@ static enum q_err read_options(struct settings *settings, int argc, char **argv,
     settings->logic.clients_max =
         settings->clients_max > UINT32_MAX ? UINT32_MAX : (uint32_t)settings->clients_max;
     settings->logic.shared = settings->etcd != NULL;
+    if (err == Q_OK && settings->nickname_count > SETTINGS_NICKNAMES_MAX)
+        return q_fail(why, Q_ERR_INVALID, "Option -S: cert_nickname can be given at most %d times",
+                      SETTINGS_NICKNAMES_MAX);
     return err;
 }
 

@@ -15,6 +15,7 @@
 #include "common/tls/credentials.h"
 #include "qnetd/logic/arbiter.h"
 
+#define SETTINGS_NICKNAMES_MAX 16
 #define SETTINGS_ETCD_MEMBERS_MAX 9
 #define SETTINGS_ETCD_URL_SIZE 256
 
@@ -23,7 +24,10 @@ enum settings_family { SETTINGS_FAMILY_ANY = 0, SETTINGS_FAMILY_IPV4 = '4', SETT
 struct settings {
     struct daemon_options daemon;  /* the options shared with the device */
     struct arbiter_settings logic; /* the options that affect decisions */
-    struct tls_source_nss nss;
+    struct tls_source_nss nss;     /* with the preferred nickname */
+    /* The different values of cert_nickname, in their order. There are none by default. */
+    const char *nicknames[SETTINGS_NICKNAMES_MAX];
+    size_t nickname_count;
     struct tls_source_pem pem; /* if its paths are NULL, `nss` is used */
 
     /* Options with their own letters. */

@@ -6,7 +6,7 @@
  *
  * The same kind of table describes the daemons' advanced settings, `-S name=value[,name2=value2...]`
  * (docs/spec/tools.md section 7, docs/spec/qdevice-daemon.md section 2). Their names are case-insensitive,
- * the last of a repeated name wins, and a list ends at its first empty item.
+ * the last of a repeated name wins unless its row has `take`, and a list ends at its first empty item.
  */
 #ifndef QUORATE_COMMON_OS_OPTIONS_H
 #define QUORATE_COMMON_OS_OPTIONS_H

@@ -39,8 +39,8 @@ enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role
 /* Builds m->chain from the issuers of m->cert among `candidates`, leaving out the root CA. */
 enum q_err tls_material_chain_from(struct tls_material *m, const STACK_OF(X509) * candidates);
 
-/* Appends a sentence to m->warning. If memory runs out, the sentence is dropped. */
-void tls_material_warn(struct tls_material *m, const char *sentence);
+/* Appends a sentence to the allocated *warning, which may be NULL. If memory runs out, it is dropped. */
+void tls_warn(char **warning, const char *sentence);
 
 /* Warns if the file is world-readable or world-writable. `kind` describes the file in that warning. */
 void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, const char *path);

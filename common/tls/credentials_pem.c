@@ -125,7 +125,7 @@ static enum q_err read_certificates(const char *path, const char *kind, STACK_OF
         while (sk_X509_num(list) > 0)
             X509_free(sk_X509_pop(list));
         if (decode_certificates(BIO_new_mem_buf(bytes, (int)text.size), path, kind, list, NULL) == Q_OK) {
-            tls_material_warn(m, problem.text);
+            tls_warn(&m->warning, problem.text);
             err = Q_OK;
         }
     }
@@ -136,7 +136,7 @@ static enum q_err read_certificates(const char *path, const char *kind, STACK_OF
         (void)q_fail(&problem, Q_ERR_INVALID,
                      "The certificate at line %zu of the %s file %s is skipped. " PEM_TEXT_ADVICE, stray_line,
                      kind, path);
-        tls_material_warn(m, problem.text);
+        tls_warn(&m->warning, problem.text);
     }
     return Q_OK;
 }

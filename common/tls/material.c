@@ -39,15 +39,15 @@ enum q_err tls_material_chain_from(struct tls_material *m, const STACK_OF(X509) 
     return Q_OK;
 }
 
-void tls_material_warn(struct tls_material *m, const char *sentence)
+void tls_warn(char **warning, const char *sentence)
 {
-    const char *before = m->warning != NULL ? m->warning : "";
+    const char *before = *warning != NULL ? *warning : "";
     char *all;
 
     if (asprintf(&all, "%s%s%s", before, before[0] != '\0' ? " " : "", sentence) < 0)
         return;
-    free(m->warning);
-    m->warning = all;
+    free(*warning);
+    *warning = all;
 }
 
 void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, const char *path)
@@ -60,7 +60,7 @@ void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, cons
     (void)q_fail(&warning, Q_ERR_ACCESS,
                  "The %s %s can be %s by every user of this machine: run chmod o= on it.", kind, path,
                  (st.st_mode & S_IROTH) != 0 ? "read" : "written");
-    tls_material_warn(m, warning.text);
+    tls_warn(&m->warning, warning.text);
 }
 
 void tls_explain(char **error, const char *format, ...)

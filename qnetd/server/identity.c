@@ -17,7 +17,9 @@
 
 static void identity_source(const struct settings *settings, struct tls_credentials_source *source)
 {
-    *source = (struct tls_credentials_source){.client_cert_required = settings->logic.client_cert_required};
+    *source = (struct tls_credentials_source){.nicknames = settings->nicknames,
+                                              .nickname_count = settings->nickname_count,
+                                              .client_cert_required = settings->logic.client_cert_required};
     certs_place_source(TLS_ROLE_SERVER, &settings->nss, &settings->pem, source);
 }
 
@@ -47,7 +49,9 @@ static void log_loaded(const struct identity *identity)
 {
     const struct tls_facts *facts = tls_credentials_facts(identity->credentials);
 
-    log_line(LOG_INFO, "TLS: certificate %s from %s", facts->own.subject, facts->source);
+    log_line(LOG_INFO, "TLS: certificate %s from %s", facts->offered[0].subject, facts->source);
+    for (size_t i = 1; i < facts->offered_count; i++)
+        log_line(LOG_INFO, "TLS: also certificate %s", tls_cert_label(&facts->offered[i]).text);
 }
 
 enum q_err identity_open(struct identity *identity, const struct settings *settings, struct q_failure *why)

@@ -52,8 +52,8 @@ static void review_certificates(const struct tls_facts *facts)
     CONDITION_UPDATE(tls_facts_clock_warning(facts, time(NULL), clock), CONDITION_CLOCK_BEHIND, LOG_WARNING,
                      "TLS: %s", clock);
     CONDITION_UPDATE(expires(&facts->own, expiry), CONDITION_CERTIFICATE_EXPIRY, LOG_WARNING,
-                     "TLS: certificate %s %s; run corosync-qnetd-certutil --renew", facts->own.subject,
-                     expiry);
+                     "TLS: certificate %s %s; run corosync-qnetd-certutil --renew",
+                     tls_cert_label(&facts->own).text, expiry);
     while (ca < facts->ca_count && !expires(&facts->ca[ca], expiry))
         ca++;
     CONDITION_UPDATE(ca < facts->ca_count, CONDITION_CA_EXPIRY, LOG_WARNING,

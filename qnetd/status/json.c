@@ -63,6 +63,15 @@ static json_t *certificate_value(const struct tls_cert_facts *facts)
     return object;
 }
 
+static json_t *certificates_value(const struct tls_cert_facts *certificates, size_t count)
+{
+    json_t *array = json_array();
+
+    for (size_t i = 0; i < count; i++)
+        q_json_append(&array, certificate_value(&certificates[i]));
+    return array;
+}
+
 static json_t *tls_value(const struct status_source *source)
 {
     static const char *const modes[] = {"off", "on", "required"};
@@ -70,22 +79,21 @@ static json_t *tls_value(const struct status_source *source)
     const struct identity *identity = source->identity;
     bool required = settings->logic.tls != WIRE_TLS_UNSUPPORTED && settings->logic.client_cert_required;
     json_t *object = json_object();
-    json_t *ca_certs = json_array();
     const struct tls_facts *facts;
 
     q_json_set_text(&object, "mode", modes[settings->logic.tls]);
     q_json_set_bool(&object, "client_certificate_required", required);
     if (identity == NULL || identity->credentials == NULL) {
         q_json_set_null(&object, "certificate");
-        q_json_set(&object, "ca_certificates", ca_certs);
+        q_json_set(&object, "certificates", json_array());
+        q_json_set(&object, "ca_certificates", json_array());
         return object;
     }
     facts = tls_credentials_facts(identity->credentials);
-    for (size_t i = 0; i < facts->ca_count; i++)
-        q_json_append(&ca_certs, certificate_value(&facts->ca[i]));
     q_json_set(&object, "source", text_value(facts->source));
     q_json_set(&object, "certificate", certificate_value(&facts->own));
-    q_json_set(&object, "ca_certificates", ca_certs);
+    q_json_set(&object, "certificates", certificates_value(facts->offered, facts->offered_count));
+    q_json_set(&object, "ca_certificates", certificates_value(facts->ca, facts->ca_count));
     return object;
 }
 

@@ -26,7 +26,7 @@ static void put_certificate(struct q_buf *out, const char *what, const struct tl
     char expiry[EXPIRY_TEXT_SIZE];
 
     expiry_text(facts->not_before, facts->not_after, time(NULL), expiry, sizeof(expiry));
-    text_append(out, "%s\t%s, %s\n", what, facts->subject, expiry);
+    text_append(out, "%s\t%s, %s\n", what, tls_cert_label(facts).text, expiry);
 }
 
 static void put_group(const struct group_view *group, struct q_buf *out)
@@ -92,7 +92,8 @@ static void put_own_lines(const struct status_source *source, struct q_buf *out)
     if (source->identity != NULL && source->identity->credentials != NULL) {
         const struct tls_facts *facts = tls_credentials_facts(source->identity->credentials);
 
-        put_certificate(out, "Certificate:\t\t", &facts->own);
+        for (size_t i = 0; i < facts->offered_count; i++)
+            put_certificate(out, "Certificate:\t\t", &facts->offered[i]);
         for (size_t i = 0; i < facts->ca_count; i++)
             put_certificate(out, "CA:\t", &facts->ca[i]);
     }

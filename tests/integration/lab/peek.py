@@ -19,6 +19,10 @@ def main() -> None:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
+    if len(sys.argv) > 3:  # CIPHERS and the client's PEM file, for TLS 1.2
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        context.set_ciphers(sys.argv[3])
+        context.load_cert_chain(sys.argv[4])
     with qnet.Probe(address, context) as probe:
         probe.secure(cluster)
         print(hashlib.sha256(probe.tls.getpeercert(binary_form=True)).hexdigest())

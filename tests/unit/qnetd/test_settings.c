@@ -163,6 +163,21 @@ TEST(advanced_settings_accept_the_same_ranges_as_upstream)
     }
 }
 
+TEST(repeated_cert_nickname_adds_certificates_in_order_up_to_a_limit)
+{
+    char line[512] = "-S ";
+
+    assert_int_equal(parse("-S cert_nickname=b,CERT_NICKNAME=a -S cert_nickname=b"), Q_OK);
+    assert_int_equal(settings.nickname_count, 2);
+    assert_string_equal(settings.nss.nickname, "b");
+    assert_string_equal(settings.nicknames[1], "a");
+    for (int i = 0; i <= SETTINGS_NICKNAMES_MAX; i++) {
+        assert_int_equal(parse(i > 0 ? line : ""), Q_OK);
+        snprintf(line + strlen(line), sizeof(line) - strlen(line), "cert_nickname=%d,", i);
+    }
+    assert_int_equal(parse(line), Q_ERR_INVALID);
+}
+
 TEST(obsolete_setting_is_accepted_with_a_warning)
 {
     assert_int_equal(parse("-S dpd_interval=1,dpd_enabled=off"), Q_OK);
