@@ -102,8 +102,10 @@ static void on_send(struct agent_driver *driver, const struct actions *actions,
         driver->heuristics = m->u.heuristics_change.heuristics;
     if (m->type == WIRE_SET_OPTION)
         driver->option = m->u.set_option;
-    if ((m->present & WIRE_HAS_DEVICE_STATE) != 0)
+    if ((m->present & WIRE_HAS_DEVICE_STATE) != 0) {
         driver->state = m->type == WIRE_INIT ? m->u.init.state : m->u.set_option.state;
+        driver->times_asked_for_vote += !driver->state.stale_is_default && !driver->state.stale_waits;
+    }
     if ((m->present & WIRE_HAS_ENDED) != 0)
         driver->ended = m->u.set_option.ended;
     if ((m->present & WIRE_HAS_OFF) != 0) {

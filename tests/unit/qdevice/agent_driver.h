@@ -64,6 +64,7 @@ struct agent_driver {
     struct wire_numbers off;
     uint32_t off_seq;               /* the number of the message that carried `off` */
     struct wire_device_state state; /* the state that was last sent to the arbiter */
+    unsigned times_asked_for_vote;  /* how many of those states asked that stale nodes get the vote */
     struct wire_numbers ended;      /* the ended leases that were last sent to the arbiter */
     bool hold_casts;                /* casts are not completed automatically */
     bool ours;                      /* the arbiter is Quorate's, and confirms the lease */

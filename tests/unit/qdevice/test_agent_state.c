@@ -165,11 +165,14 @@ TEST(without_the_key_replicated_data_asks_for_wait_in_any_ring)
 TEST(without_the_key_only_a_probe_in_the_whole_ring_asks_for_vote)
 {
     probe_shows(SERVICES_DATA_NOT_REPLICATED);
-    assert_string_equal(stale_answer(), "nothing");
     agent_driver_nodelist(&d, "1,2", 16);
-    assert_string_equal(stale_answer(), "nothing");
+    assert_int_equal(d.times_asked_for_vote, 0); /* a single such message would end the arbiter's rule */
     probe_shows(SERVICES_DATA_NOT_REPLICATED);
     assert_string_equal(stale_answer(), "vote");
+    agent_driver_nodelist(&d, "1,2", 20);
+    assert_string_equal(stale_answer(), "nothing");
+    probe_shows(SERVICES_DATA_NOT_REPLICATED);
+    assert_int_equal(d.times_asked_for_vote, 2);
     probe_shows(SERVICES_DATA_UNKNOWN);
     assert_string_equal(stale_answer(), "nothing");
 }
