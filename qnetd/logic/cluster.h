@@ -201,6 +201,7 @@ struct cluster_grant {
      */
     bool is_exclusive;
     bool is_inherited; /* the partition is an heir (incumbent.c) */
+    uint64_t ring_seq; /* the number of its ring; 0 if an earlier run of the arbiter gave the grant */
 };
 
 /* The current nodes that the vote had left out even before it went to its present holders (stale.c). */
@@ -327,7 +328,7 @@ struct cluster {
     char warning[VERDICT_REASON_SIZE];
 
     struct cluster_grant granted;
-    uint64_t refused_ring_seq; /* the highest number of a ring that was sent NACK (incumbent.c) */
+    uint64_t refused_ring_seq; /* the highest ring number of the refusals that still count (incumbent.c) */
     struct cluster_absences absences;
     struct cluster_handback handback;
     struct cluster_record record;

@@ -194,6 +194,7 @@ static void remember_grant(struct cluster *cluster, uint64_t now_ms)
 {
     node_set_copy(&cluster->granted.nodes, &cluster->winner);
     node_set_copy(&cluster->granted.config, &cluster->config);
+    cluster->granted.ring_seq = cluster->winner_ring.seq;
     cluster->granted.is_exclusive = cluster->verdict.rank == VERDICT_EXCLUSIVE;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (m->grant.state == GRANT_EXPIRING && m->grant.cast_until_ms <= now_ms)
@@ -206,8 +207,9 @@ static void send_acks(struct arbiter *a, struct cluster *cluster)
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
 
     emit_grant(a, cluster);
-    if (changed) {
+    if (changed || cluster->granted.ring_seq != cluster->winner_ring.seq)
         incumbent_on_grant(cluster);
+    if (changed) {
         stale_on_grant(cluster);
         cluster->granted.since_ms = a->now_ms;
     }

@@ -80,6 +80,11 @@ void incumbent_on_restore(struct cluster *cluster)
 /*
  * A node that starts alone has not been refused, and must keep the vote against nodes that start later. The
  * winners are compared with the node list and not with the holders, because those may have stopped in turn.
+ *
+ * A grant without a rival ends the split in which the refusals were made. If they still counted, the ring of
+ * one that a node forms at each reboot would make an heir of any node that has been off since, because its
+ * ring number is lower. The price is that a refused node may keep the vote, if it was not connected when the
+ * holders changed.
  */
 void incumbent_on_grant(struct cluster *cluster)
 {
@@ -90,6 +95,8 @@ void incumbent_on_grant(struct cluster *cluster)
 
     if (!node_set_equal(holders, &cluster->winner))
         cluster->granted.is_inherited = is_minority && was_refused && holders_are_gone;
+    if (!cluster->is_split)
+        cluster->refused_ring_seq = 0;
 }
 
 /*

@@ -17,7 +17,10 @@ void incumbent_on_refusal(struct cluster *cluster, const struct member *member);
 /* Estimates from the restored record who was refused, and who is an heir. */
 void incumbent_on_restore(struct cluster *cluster);
 
-/* Notes whether the winner only inherits the vote. Call it before cluster->granted changes. */
+/*
+ * Notes whether the winner only inherits the vote, and forgets old refusals. Call it for a grant to other
+ * nodes or to another ring, before cluster->granted changes.
+ */
 void incumbent_on_grant(struct cluster *cluster);
 
 /* Updates `has_vote`, `faces_heir` and `works`. Call it for each reporting member, after updating `stale`. */

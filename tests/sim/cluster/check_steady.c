@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "tests/sim/cluster/check_steady.h"
 
+#include <string.h>
+
 #include "tests/sim/cluster/check.h"
 #include "tests/sim/cluster/check_rights.h"
 #include "tests/sim/cluster/device.h"
@@ -257,6 +259,27 @@ static void note_refusal(const struct node *node)
     }
 }
 
+static bool is_reporting_rival(const struct node *node, const struct node *winner)
+{
+    return node->ledger.reported && is_rival(node, winner);
+}
+
+/*
+ * The arbiter forgets its refusals at a new grant without a rival. It may or may not count a rival whose
+ * connection it closes at this instant, so neither is demanded then.
+ */
+static void forget_refusals(const struct node *winner)
+{
+    struct cluster_grants *grants = &winner->cluster->grants;
+
+    if (!any_node(winner, is_reporting_rival)) {
+        memset(grants->refused, 0, sizeof(grants->refused));
+    }
+    if (!any_node(winner, is_rival)) {
+        grants->highest_refused_seq = 0;
+    }
+}
+
 /* Notes an ACK, while cluster->steady is still the side that got the previous one. */
 static void note_grant(const struct node *node)
 {
@@ -271,6 +294,10 @@ static void note_grant(const struct node *node)
 
         grants->is_heir = holders_are_gone && is_minority && was_refused;
         grants->may_be_heir = holders_are_gone && ledger->ring.seq <= grants->highest_refused_seq;
+    }
+    if (!grants->has_granted || cluster->steady.nodes != ledger->membership ||
+        cluster->steady.ring.seq != ledger->ring.seq) {
+        forget_refusals(node);
     }
     grants->has_granted = true;
 }

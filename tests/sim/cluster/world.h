@@ -334,7 +334,7 @@ struct cluster_grants {
     uint64_t life;
     /* That run has sent an ACK, and so knows who had the vote last. */
     bool has_granted;
-    /* For each node, the ring of its latest NACK from that run. */
+    /* For each node, the ring of its latest NACK from that run, until a new grant has no rival. */
     struct wire_ring_id refused[SIM_NODES_MAX];
     uint64_t highest_refused_seq;
     /* The side is a minority that was refused in its ring, and has the vote because the holders went away. */

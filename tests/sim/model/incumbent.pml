@@ -8,7 +8,8 @@
  * a time has the vote. Each check applies once the arbiter has decided on what it can see.
  *
  * Ring numbers are left out. The arbiter knows exactly which rings it has refused, and after a reboot it may
- * take any ring that exists then for refused.
+ * take any ring that exists then for refused. It forgets a refusal when other nodes, or the same in a new ring,
+ * get the vote while the refused side is out of sight. That side then no longer counts as an heir.
  */
 #define ALL 7
 #define SIZE(s) (((s) & 1) + ((s) >> 1 & 1) + ((s) >> 2 & 1))
@@ -134,7 +135,8 @@ active proctype cluster() {
                 note_heir();
                 if
                 :: SEEN(1 - w) -> refused[1 - w] = 1; was_told_no[1 - w] = 1
-                :: else
+                :: !SEEN(1 - w) -> refused[1 - w] = 0; was_told_no[1 - w] = 0
+                :: !SEEN(1 - w) && side[w] == granted                       /* in the same ring */
                 fi;
                 if
                 :: !(side[w] & current) -> displaced = current; current = side[w]

@@ -71,6 +71,33 @@ def test_lms_peers_return_apart__last_node_keeps_the_vote(lab):
     cluster.wait_quorate([1, 2])
 
 
+@pytest.mark.mixes(*ANY_NODES)
+def test_lms_old_refusal__makes_no_heir_of_a_node_that_was_off(lab):
+    """While n3 is off, n1 reboots, and its ring of one is refused. Later n3 runs alone, with a lower ring number."""
+    lab.arbiter()
+    cluster = lab.cluster(algorithm="lms", nodes=3)
+    one, two, three = cluster.nodes.values()
+    three.stop()
+    one.stop()
+    cluster.wait_belief(2, [2])
+    cluster.partition([1], [2], [3])
+    one.start()
+    cluster.wait_votes({1: "NACK", 2: "ACK"})
+    cluster.partition([1, 2], [3])
+    cluster.wait_quorate([1, 2])
+    cluster.wait_votes({1: "ACK", 2: "ACK"})
+    one.stop()
+    two.stop()
+    three.start()
+    cluster.wait_quorate([3])
+    start = now_ns()
+    one.start()
+    two.start()
+    _wait_refused_together(cluster, [1, 2])
+    cluster.hold("the others are back", [3], _LONGER_THAN_ARRIVAL_S)
+    cluster.check_quorate_since([3], start)
+
+
 def test_lms_peers_return_under_pacemaker__service_stays_on_the_last_node(lab):
     """The same with a service on n3, which must neither stop there nor start elsewhere."""
     lab.arbiter()
