@@ -213,13 +213,22 @@ def _is_frozen(record, node, at_ns):
     return record.ring(node, at_ns)[1] != record.belief(node, at_ns).members
 
 
+def _is_vote_cast_twice(record, node, at_ns):
+    """Whether our device casts the vote on this node, while a partition without the node depends on that vote. The
+    arbiter must prevent that, however bad the links between the nodes are."""
+    beliefs = [record.belief(other, at_ns) for other in record.config.node_ids]
+    return record.casts_vote(node, at_ns) and any(
+        belief.quorate and node not in belief.members and len(belief.members) < record.quorum for belief in beliefs
+    )
+
+
 def _kept_gathering(record, node, began_ns, at_ns):
     """The node has not replaced its broken ring, because it hears only some members, or because the LAN or its members
     changed again within the last token + consensus. Our core must give up its quorum once the ring is overdue. After a
     long pause it must do so at once, and our device must give up its vote.
     """
     breaks = _ring_breaks(record, node, at_ns)
-    if not breaks:
+    if not breaks or _is_vote_cast_twice(record, node, at_ns):
         return False
     if _long_pauses(record, node, at_ns) and (record.core == "ours" or record.casts_vote(node, at_ns)):
         return False
@@ -242,8 +251,20 @@ def _affects_rings(outage):
 
 
 def _upstream_core_half_deaf(record, node, _, at_ns):
-    """One-way loss on the LAN keeps interrupting the synchronisation of upstream's core."""
-    return record.core != "ours" and _one_way_loss_on_lan(record, at_ns) and _is_frozen(record, node, at_ns)
+    """One-way loss on the LAN keeps interrupting the synchronisation of upstream's core. After the repair, the node has
+    token + consensus to leave the ring in which it is stuck."""
+    if record.core == "ours" or not _is_frozen(record, node, at_ns) or _is_vote_cast_twice(record, node, at_ns):
+        return False
+    formed_ns = record.ring(node, at_ns)[0]
+    repairs = [
+        outage.end_ns
+        for outage in record.outages
+        if outage.kind == "loss" and formed_ns < outage.end_ns <= at_ns and ARBITER not in outage.subject
+    ]
+    return _one_way_loss_on_lan(record, at_ns) or any(
+        _one_way_loss_on_lan(record, repair_ns - 1) and _within(record, node, repair_ns, record.ring_change_ns, at_ns)
+        for repair_ns in repairs
+    )
 
 
 def _may_still_vote(record, node, at_ns):

@@ -159,6 +159,33 @@ def examples():
         True,
         {"an upstream core in a half-deaf network": 20},
     )
+    merged = ring(36.6, "1,2") + answer(36.6, "1,2", True)
+    yield (
+        "also after the repair, but only for as long as a ring takes to form",
+        record(outage("loss", (2, 1), 10, 25), winner + merged, ring(16.6, 2) + merged, core=UPSTREAM),
+        False,
+        {"an upstream core in a half-deaf network": 16, "split_brain_s": 4},
+    )
+    both_cast = [(ns(1), 1, True), (ns(1), 2, True)]
+    yield (
+        "one-way loss is no excuse if the winner needs the vote while the outdated node casts it",
+        record(outage("loss", (1, 2), 10), winner, [], core=UPSTREAM, votes=both_cast),
+        False,
+        {"split_brain_s": 82.4},
+    )
+    yield (
+        "nor is a frozen answer, until that vote is withdrawn",
+        record(outage("loss", (2, 1), 10), winner, frozen, core=UPSTREAM, votes=[*both_cast, (ns(20.6), 2, False)]),
+        False,
+        {"split_brain_s": 4, "an upstream core in a half-deaf network": 16},
+    )
+    majority = ring(20, "1,3,4") + answer(20, "1,3,4", True)
+    yield (
+        "but a majority needs no vote, so the outdated node may cast it",
+        record(outage("loss", (2, 3), 10), majority, [], majority, majority, core=UPSTREAM, nodes=4, votes=both_cast),
+        True,
+        {"a node that is kept gathering": 79.5},
+    )
     killed = partition + outage("killed", (2, "device"), 12)
     yield (
         "a killed upstream device",
