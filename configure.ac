@@ -155,6 +155,9 @@ AS_IF([test "$enable_static_arbiter" = yes],
 m4_foreach_w([q_flag], [-Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack -Wl,--as-needed],
     [Q_TRY_LDFLAG(m4_defn([q_flag]), [Q_LDFLAGS])])
 
+# Packages find a program's debug symbols by its build ID, which not every compiler asks the linker for.
+Q_TRY_LDFLAG([-Wl,--build-id], [Q_LDFLAGS])
+
 AS_IF([test "$enable_sanitizers" = yes], [
     # The interceptors of AddressSanitizer do not know the fortified variants.
     Q_CFLAGS="$Q_CFLAGS -U_FORTIFY_SOURCE -fsanitize=address,undefined -fno-sanitize-recover=all"

@@ -60,8 +60,8 @@ def is_optimised():
 
 def check_hardened(path):
     """Position independent, everything bound before main, no executable stack, fortified, stack protected."""
-    header, dynamic, segments, symbols = (
-        output("readelf", "-W", option, path) for option in ("-h", "-d", "-l", "--dyn-syms")
+    header, dynamic, segments, symbols, notes = (
+        output("readelf", "-W", option, path) for option in ("-h", "-d", "-l", "--dyn-syms", "-n")
     )
     stack = re.search(r"GNU_STACK.*\bRWE\b", segments)
     # A program without arrays and copies has no such symbols either.
@@ -72,6 +72,7 @@ def check_hardened(path):
         ("__stack_chk_fail" in symbols, "lacks the stack protector"),
         (re.search(r"__\w+_chk\b", symbols) or not is_optimised(), "is not fortified"),
         (not re.search(r"RPATH|RUNPATH", dynamic), "has a run path"),
+        ("Build ID" in notes, "has no build ID, by which its debug symbols are found"),
     )
     return ["%s %s" % (os.path.basename(path), problem) for good, problem in facts if not good]
 
