@@ -29,6 +29,7 @@
 #define UNIT "quorate-notify"
 #define START_MS 10000
 #define LOOK_MS 50
+#define BLANK_LINES_MAX 100
 #define NO_TARGETS "Nobody is notified from this host. Run quorate help notify."
 
 static bool sender_has_unit(void)
@@ -215,7 +216,8 @@ void notify_start_sender(uint64_t timeout_ms)
 
 /*
  * Reads the URL from standard input, and fails if more text has come with it. It does not wait for the end of
- * the input, because someone may be typing.
+ * the input, because someone may be typing. Blank lines are skipped, but only so many, since a device such
+ * as /dev/zero never ends.
  */
 static enum q_err read_url(char *line, int size, struct q_failure *why)
 {
@@ -225,7 +227,9 @@ static enum q_err read_url(char *line, int size, struct q_failure *why)
     setbuf(stdin, NULL); /* poll() would not see what is in the buffer */
     if (fgets(line, size, stdin) == NULL)
         return q_fail(why, Q_ERR_INVALID, "There is no URL on standard input.");
-    while (poll(&input, 1, 0) > 0 && fgets(more, sizeof(more), stdin) != NULL) {
+    for (int count = 0; poll(&input, 1, 0) > 0 && fgets(more, sizeof(more), stdin) != NULL; count++) {
+        if (count == BLANK_LINES_MAX)
+            return q_fail(why, Q_ERR_INVALID, "Standard input is too long. Pass one line with the URL.");
         if (one_line_trim(more)[0] != '\0')
             return q_fail(why, Q_ERR_INVALID,
                           "Standard input has more than one line. Run this command once for each URL.");

@@ -160,6 +160,12 @@ def test_second_url_is_reported_and_the_first_still_works():
 
 
 @sandboxed
+def test_endless_input_is_refused():
+    prepare()
+    assert "too long" in run("sh", "-c", f"timeout 20 {QUORATE} notify - </dev/zero", status=FAILED)
+
+
+@sandboxed
 def test_mail_is_sent_again_soon_after_a_temporary_failure():
     """If it counted as sent, the third attempt would come after a minute."""
     prepare()
