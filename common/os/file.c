@@ -110,31 +110,41 @@ bool file_write_durably(int directory_fd, const char *name, const void *bytes, s
     return close_with(fd, file_write_all(fd, bytes, size) && fsync(fd) == 0);
 }
 
+/* Removes the temporary file of a replacement that has failed, and keeps errno. Returns false. */
+static bool give_up(int directory_fd, const char *name_new)
+{
+    int error = errno;
+
+    (void)unlinkat(directory_fd, name_new, 0);
+    errno = error;
+    return false;
+}
+
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size)
 {
-    return file_write(directory_fd, name_new, bytes, size) &&
-           renameat(directory_fd, name_new, directory_fd, name) == 0;
+    if (file_write(directory_fd, name_new, bytes, size) &&
+        renameat(directory_fd, name_new, directory_fd, name) == 0)
+        return true;
+    return give_up(directory_fd, name_new);
 }
 
 bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
                           size_t size)
 {
-    return file_write_durably(directory_fd, name_new, bytes, size, NULL) &&
-           renameat(directory_fd, name_new, directory_fd, name) == 0 && fsync(directory_fd) == 0;
+    if (file_write_durably(directory_fd, name_new, bytes, size, NULL) &&
+        renameat(directory_fd, name_new, directory_fd, name) == 0)
+        return fsync(directory_fd) == 0;
+    return give_up(directory_fd, name_new);
 }
 
 bool file_replace_path_durably(const char *path, const void *bytes, size_t size)
 {
     char new_path[PATH_MAX + sizeof(".new")];
-    int error;
 
     snprintf(new_path, sizeof(new_path), "%s.new", path);
     if (file_write_durably(AT_FDCWD, new_path, bytes, size, NULL) && rename(new_path, path) == 0)
         return file_sync_parent(path);
-    error = errno;
-    (void)unlink(new_path);
-    errno = error;
-    return false;
+    return give_up(AT_FDCWD, new_path);
 }
 
 bool file_sync_parent(const char *path)

@@ -32,14 +32,17 @@ bool file_write_durably(int directory_fd, const char *name, const void *bytes, s
 /* Gives an open file or directory the owner, group and mode of `like`. An ID of -1 stays as it is. */
 bool file_set_access(int fd, const struct stat *like);
 
-/* Writes the file as `name_new`, and renames it to `name`, so that readers never see a partial file. */
+/*
+ * Writes the file as `name_new`, and renames it to `name`, so that readers never see a partial file. A failure
+ * removes `name_new`.
+ */
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size);
 
 /* Replaces like file_replace, and flushes: after a power failure the file is the old or the new one. */
 bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
                           size_t size);
 
-/* Replaces the file at `path` like file_replace_durably, by way of PATH.new, which a failure removes. */
+/* Replaces the file at `path` like file_replace_durably, by way of PATH.new. */
 bool file_replace_path_durably(const char *path, const void *bytes, size_t size);
 
 /* Flushes the directory that contains `path`. Until then, a power failure may undo a creation or rename. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Tests the grant records on disk over several simulated runs of the arbiter, in a temporary directory. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -154,6 +155,19 @@ TEST(file_replace_does_not_write_into_a_planted_temporary_file)
     assert_true(file_replace(directory, "key", "key.new", "secret", 6));
     assert_int_equal(read(planted, &byte, 1), 0);
     close(planted);
+    close(directory);
+}
+
+TEST(failed_replacement_leaves_no_temporary_file)
+{
+    int directory = open(top, O_RDONLY | O_DIRECTORY);
+
+    assert_int_equal(mkdirat(directory, "taken", 0700), 0);
+    assert_false(file_replace(directory, "taken", "taken.1", "x", 1));
+    assert_int_equal(errno, EISDIR);
+    assert_int_equal(faccessat(directory, "taken.1", F_OK, 0), -1);
+    assert_false(file_replace_durably(directory, "taken", "taken.2", "x", 1));
+    assert_int_equal(faccessat(directory, "taken.2", F_OK, 0), -1);
     close(directory);
 }
 
