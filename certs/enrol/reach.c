@@ -156,13 +156,13 @@ enum q_err certs_reach(const char *host, uint16_t port, int *fd, struct q_failur
 
 enum q_err certs_check_host(const char *host, struct q_failure *why)
 {
-    const struct odd_blank *odd = one_line_find_odd_blank(host);
+    struct odd_blank odd = one_line_find_odd_blank(host);
     char address[INET6_ADDRSTRLEN + 1];
     struct in6_addr parsed;
 
-    if (odd != NULL)
+    if (odd.size > 0)
         return q_fail(why, Q_ERR_INVALID, "The host \"%s\" contains %s. Type it again by hand.", host,
-                      odd->name);
+                      odd.name);
     snprintf(address, sizeof(address), "%.*s", (int)strcspn(host, "%"), host);
     if (strchr(host, ':') == NULL || inet_pton(AF_INET6, address, &parsed) == 1)
         return Q_OK;

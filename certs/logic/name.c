@@ -51,7 +51,7 @@ const char *certs_node_name_problem(const char *name)
 
 bool certs_names_one_node(const char *name)
 {
-    return one_line_find_odd_blank(name) == NULL && strpbrk(name, ",; |+&=@?[]{}()<>'\"") == NULL;
+    return one_line_find_odd_blank(name).size == 0 && strpbrk(name, ",; |+&=@?[]{}()<>'\"") == NULL;
 }
 
 bool certs_name_same(const char *a, const char *b)

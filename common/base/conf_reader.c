@@ -132,21 +132,21 @@ static enum conf_event read_end_of_text(struct conf_reader *reader)
 
 /*
  * Turns the odd blanks in a line into spaces, except in a value or a comment, and trims the line. Returns the
- * first of them, or NULL.
+ * first of them, if any.
  */
-static const struct odd_blank *replace_odd_blanks(char line[CONF_LINE_MAX + 1])
+static struct odd_blank replace_odd_blanks(char line[CONF_LINE_MAX + 1])
 {
     size_t size = strlen(line), end = strchr(line, '{') != NULL ? size : strcspn(line, ":");
-    const struct odd_blank *first = NULL;
+    struct odd_blank first = {0};
     char copy[CONF_LINE_MAX + 1];
 
     memcpy(copy, line, size + 1);
     for (size_t i = 0; i < end && line[0] != '#'; i++) {
-        const struct odd_blank *odd = one_line_odd_blank(copy + i, end - i);
+        struct odd_blank odd = one_line_odd_blank(copy + i, end - i);
 
-        if (odd != NULL)
-            memset(copy + i, ' ', strlen(odd->bytes));
-        if (first == NULL)
+        if (odd.size > 0)
+            memset(copy + i, ' ', odd.size);
+        if (first.size == 0)
             first = odd;
     }
     copy_trimmed(line, copy, size, '\0');
@@ -182,7 +182,7 @@ static bool read_statement(struct conf_reader *reader, char line[CONF_LINE_MAX +
     for (line[0] = '\0'; reader->next != reader->end; line[0] = '\0') {
         const char *start = reader->next;
         bool is_again = reader->reads_again;
-        const struct odd_blank *odd;
+        struct odd_blank odd;
 
         reader->line -= is_again;
         reader->reads_again = false;
@@ -191,13 +191,13 @@ static bool read_statement(struct conf_reader *reader, char line[CONF_LINE_MAX +
         if (line[0] != '#' && begins_empty_section(reader, line))
             return true;
         odd = replace_odd_blanks(line);
-        if (odd != NULL && !is_again) {
+        if (odd.size > 0 && !is_again) {
             reader->next = start;
             reader->reads_again = true;
-            snprintf(reader->error_text, sizeof(reader->error_text), "this line contains %s", odd->name);
+            snprintf(reader->error_text, sizeof(reader->error_text), "this line contains %s", odd.name);
             fail(reader, NOTHING, reader->error_text,
-                 strcmp(odd->bytes, ONE_LINE_BOM) == 0 ? "save the file as UTF-8 without a BOM"
-                                                       : "remove it, or replace it with an ordinary space");
+                 odd.code == ONE_LINE_BOM_CODE ? "save the file as UTF-8 without a BOM"
+                                               : "remove it, or replace it with an ordinary space");
             return false;
         }
         if (line[0] != '\0' && line[0] != '#')

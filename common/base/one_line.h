@@ -7,20 +7,23 @@
 #define QUORATE_COMMON_BASE_ONE_LINE_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 #define ONE_LINE_BOM "\xef\xbb\xbf"
+#define ONE_LINE_BOM_CODE 0xfeff
 
 /* A character outside ASCII that looks like a blank, or like nothing at all. */
 struct odd_blank {
-    const char *bytes;
-    const char *name; /* for messages: "a non-breaking space (U+00A0)" */
+    uint32_t code; /* its code point */
+    size_t size;   /* in bytes; 0 if there is no such character */
+    char name[40]; /* for messages: "a non-breaking space (U+00A0)" */
 };
 
-/* Returns the odd blank at the start of `size` bytes of text, or NULL. */
-const struct odd_blank *one_line_odd_blank(const char *text, size_t size);
+/* Returns the odd blank at the start of `size` bytes of text. */
+struct odd_blank one_line_odd_blank(const char *text, size_t size);
 
-/* Returns the first odd blank anywhere in the text, or NULL. */
-const struct odd_blank *one_line_find_odd_blank(const char *text);
+/* Returns the first odd blank anywhere in the text. */
+struct odd_blank one_line_find_odd_blank(const char *text);
 
 /* Returns the size of the ASCII white space or odd blank at the start of `size` bytes of text, or 0. */
 size_t one_line_blank_size(const char *text, size_t size);

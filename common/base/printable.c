@@ -17,9 +17,9 @@ static size_t utf8_length(uint8_t first)
     return first < 0xf0 ? 3 : 4;
 }
 
-/* Returns the length of the first character in bytes, or 0 if it is a control character or invalid UTF-8. */
-static size_t plain_length(const uint8_t *bytes, size_t byte_count)
+size_t printable_character(const void *text, size_t byte_count, uint32_t *code_point)
 {
+    const uint8_t *bytes = text;
     /* The lowest allowed code point for each length. Lower ones are controls, or overlong encodings. */
     static const uint32_t lowest[] = {[1] = 0x20, [2] = 0xa0, [3] = 0x800, [4] = 0x10000};
     size_t length = utf8_length(bytes[0]);
@@ -34,7 +34,13 @@ static size_t plain_length(const uint8_t *bytes, size_t byte_count)
     }
     if (code >= 0xd800 && code <= 0xdfff) /* surrogates */
         return 0;
+    *code_point = code;
     return code >= lowest[length] && code != 0x7f && code <= 0x10ffff ? length : 0;
+}
+
+static size_t plain_length(const uint8_t *bytes, size_t byte_count)
+{
+    return printable_character(bytes, byte_count, &(uint32_t){0});
 }
 
 bool printable_is_plain(const void *bytes, size_t byte_count)

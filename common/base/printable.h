@@ -29,6 +29,12 @@ char *printable_undouble(char *text);
  */
 void printable_disarm(void *bytes, size_t byte_count, bool lines);
 
+/*
+ * Decodes the first character of a text that is not empty. Returns its length in bytes, or 0 if it is a control
+ * character or invalid UTF-8. Only a length above 0 comes with a code point.
+ */
+size_t printable_character(const void *text, size_t byte_count, uint32_t *code_point);
+
 /* Returns whether the bytes are valid UTF-8 without control characters (U+0000-001F, U+007F-009F). */
 bool printable_is_plain(const void *bytes, size_t byte_count);
 

@@ -331,12 +331,12 @@ static bool name_key(struct map_reading *r, enum conf_section section, const cha
 /* Such a value is often accepted, but means something else: "secauth: on" with one is not "on". */
 static void warn_of_odd_blank(struct map_reading *r, const char *name, const char *value)
 {
-    const struct odd_blank *odd = one_line_find_odd_blank(value);
+    struct odd_blank odd = one_line_find_odd_blank(value);
 
-    if (odd != NULL)
+    if (odd.size > 0)
         conf_report_add(r->report, LOG_WARNING, CONF_STAGE_READ, (struct conf_place){r->file, r->reader.line},
                         "remove it, unless it is meant", "%s contains %s, which counts as part of the value",
-                        name, odd->name);
+                        name, odd.name);
 }
 
 static void read_key(struct map_reading *r)

@@ -43,7 +43,7 @@ void conf_report_add(struct conf_report *report, int severity, enum conf_stage s
 {
     struct conf_finding finding = {.severity = severity, .stage = stage, .line = place.line};
     char text[CONF_FINDING_TEXT_SIZE];
-    const struct odd_blank *odd;
+    struct odd_blank odd;
     va_list arguments;
 
     report->error_count += severity == LOG_ERR;
@@ -56,8 +56,8 @@ void conf_report_add(struct conf_report *report, int severity, enum conf_stage s
     va_end(arguments);
     /* Otherwise a quoted value would look right. */
     odd = one_line_find_odd_blank(text);
-    if (odd != NULL)
-        snprintf(text + strlen(text), sizeof(text) - strlen(text), " (the value contains %s)", odd->name);
+    if (odd.size > 0)
+        snprintf(text + strlen(text), sizeof(text) - strlen(text), " (the value contains %s)", odd.name);
     if (!copy(&finding.file, place.file) || !copy(&finding.text, text) || !copy(&finding.advice, advice) ||
         !ARRAY_HAS_ROOM(report->items, report->count, report->capacity)) {
         finding_fini(&finding);

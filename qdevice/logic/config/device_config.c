@@ -271,13 +271,13 @@ static void check_hosts(struct device_reading *r)
 
     for (uint32_t i = 0; i < r->config->agent.host_count; i++) {
         const char *host = r->config->host_list[i];
-        const struct odd_blank *odd = one_line_find_odd_blank(host);
+        struct odd_blank odd = one_line_find_odd_blank(host);
 
-        if (odd == NULL)
+        if (odd.size == 0)
             has_usable = true;
         else
             snprintf(problem, sizeof(problem),
-                     NET "host contains %s in \"%.64s\": type that line again by hand", odd->name, host);
+                     NET "host contains %s in \"%.64s\": type that line again by hand", odd.name, host);
     }
     if (problem[0] != '\0' && has_usable)
         warn(r, "%s", problem);

@@ -159,15 +159,15 @@ void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE])
 
 bool facts_explain_blank(const char *host, char *text, size_t size)
 {
-    const struct odd_blank *odd = one_line_find_odd_blank(host);
+    struct odd_blank odd = one_line_find_odd_blank(host);
     bool has_blank = strpbrk(host, " \t") != NULL;
     size_t used = strlen(text);
 
-    if (!has_blank && odd == NULL && printable_is_plain(host, strlen(host)))
+    if (!has_blank && odd.size == 0 && printable_is_plain(host, strlen(host)))
         return false;
     if (!has_blank) {
         snprintf(text + used, size - used, "The host \"%s\" contains %s. Type that line again by hand.", host,
-                 odd != NULL ? odd->name : "a control character, or a byte that is not UTF-8");
+                 odd.size > 0 ? odd.name : "a control character, or a byte that is not UTF-8");
         printable_disarm(text + used, strlen(text + used), false);
         return true;
     }
