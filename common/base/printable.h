@@ -30,8 +30,8 @@ char *printable_undouble(char *text);
 void printable_disarm(void *bytes, size_t byte_count, bool lines);
 
 /*
- * Decodes the first character of a text that is not empty. Returns its length in bytes, or 0 if it is a control
- * character or invalid UTF-8. Only a length above 0 comes with a code point.
+ * Decodes the first character of a text that is not empty. Returns its length in bytes, or 0 if it is a
+ * control character or invalid UTF-8. Only a length above 0 comes with a code point.
  */
 size_t printable_character(const void *text, size_t byte_count, uint32_t *code_point);
 

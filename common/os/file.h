@@ -33,8 +33,8 @@ bool file_write_durably(int directory_fd, const char *name, const void *bytes, s
 bool file_set_access(int fd, const struct stat *like);
 
 /*
- * Writes the file as `name_new`, and renames it to `name`, so that readers never see a partial file. A failure
- * removes `name_new`.
+ * Writes the file as `name_new`, and renames it to `name`, so that readers never see a partial file. A
+ * failure removes `name_new`.
  */
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size);
 

@@ -86,8 +86,8 @@ struct tls_credentials;
  * Loads credentials from `src` into *out, which the caller releases with tls_credentials_unref(). This blocks
  * for some milliseconds. On failure, *out is NULL, and `why` says in full sentences what is wrong and what to
  * do. The errors are:
- *  - Q_ERR_EXPIRED: all our own certificates have expired. With src->allow_expired, *out is set anyway, and `why`
- *    is a warning to log.
+ *  - Q_ERR_EXPIRED: all our own certificates have expired. With src->allow_expired, *out is set anyway, and
+ *    `why` is a warning to log.
  *  - Q_ERR_NOT_FOUND: a file, the database, the nickname or the key is missing.
  *  - Q_ERR_ACCESS: a file may not be read, or the password is wrong.
  *  - Q_ERR_INVALID: the contents are unusable, for example because the key does not match.
@@ -113,7 +113,7 @@ struct tls_cert_label {
 /* Returns the subject, and any nickname, since a server's certificates all have the same subject. */
 struct tls_cert_label tls_cert_label(const struct tls_cert_facts *facts);
 
-/* Returns whether one of our own certificates, or a CA's, is not valid yet. If so, it writes a warning to `text`. */
+/* Returns whether a certificate of ours, or a CA's, is not valid yet. If so, writes a warning to `text`. */
 bool tls_facts_clock_warning(const struct tls_facts *facts, time_t now, char text[EXPIRY_CLOCK_WARNING_SIZE]);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's certificates and its trusted CAs. They are loaded at startup, reloaded on SIGHUP or when their
- * files change, and checked for expiry. If a reload fails, the old ones stay in use. With -s off, nothing is
- * loaded.
+ * The arbiter's certificates and its trusted CAs. They are loaded at startup, reloaded on SIGHUP or when
+ * their files change, and checked for expiry. If a reload fails, the old ones stay in use. With -s off,
+ * nothing is loaded.
  */
 #ifndef QUORATE_QNETD_SERVER_IDENTITY_H
 #define QUORATE_QNETD_SERVER_IDENTITY_H

@@ -110,7 +110,7 @@ def test_upgrade_is_refused_while_the_new_core_would_not_start(configured):
     assert status != 0 and run("corosync -t")[1] in output
     assert having_status("installed", "quorate-core")
     must("sed -i '/^totem {/a secauth: off' /etc/corosync/corosync.conf && corosync -t")
-    must(upgrade)
+    must(f"{upgrade} && rm /etc/corosync/authkey")
 
 
 def test_change_to_upstreams_packages_and_back(configured):
