@@ -7,6 +7,14 @@
 
 #include "common/base/text.h"
 
+/* Returns whether a backslash makes the next character plain. In double quotes it does so only for a few. */
+static bool is_escape(const char *at, char quote)
+{
+    if (at[0] != '\\' || at[1] == '\0' || at[1] == '\n' || quote == '\'')
+        return false;
+    return quote == '\0' || strchr("\"\\`$", at[1]) != NULL;
+}
+
 /* Copies a value, and returns where it ends. Inside quotes or after a backslash, it may span lines. */
 static const char *read_value(const char *at, char *value, size_t size)
 {
@@ -17,9 +25,12 @@ static const char *read_value(const char *at, char *value, size_t size)
     if (*at == '"' || *at == '\'')
         quote = *at++;
     for (; *at != '\0' && (*at != '\n' || quote != '\0'); at++) {
-        if (at[0] == '\\' && at[1] == '\n')
+        bool is_plain = is_escape(at, quote);
+
+        at += is_plain;
+        if (!is_plain && at[0] == '\\' && at[1] == '\n')
             at++;
-        else if (*at == quote)
+        else if (!is_plain && *at == quote)
             quote = '\0';
         else if (length < size - 1)
             value[length++] = (unsigned char)*at < ' ' ? ' ' : *at;

@@ -6,9 +6,18 @@
 TEST(environment_file_is_parsed_as_systemd_does)
 {
     static const char *const rows[][2] = {
-        {"", "unset"},          {"#A=1\nAB=2\nBA=3\nA", "unset"}, {"A=1\nA=\n", ""},
-        {"A=1\n  A = 2", "2"},  {"A=\"-x 'y'\"\n", "-x 'y'"},     {"A='1\n2'\n", "1 2"},
-        {"A=1 \\\n2\n", "1 2"}, {"A=1 # don't\nA=2\n", "2"},      {"A=\"123456789", "1234567"},
+        {"", "unset"},
+        {"#A=1\nAB=2\nBA=3\nA", "unset"},
+        {"A=1\nA=\n", ""},
+        {"A=1\n  A = 2", "2"},
+        {"A=\"-x 'y'\"\n", "-x 'y'"},
+        {"A='1\n2'\n", "1 2"},
+        {"A=1 \\\n2\n", "1 2"},
+        {"A=1 # don't\nA=2\n", "2"},
+        {"A=\"123456789", "1234567"},
+        {"A=\"\\\"a b\\\"\"", "\"a b\""},
+        {"A=\"a\\ b\"", "a\\ b"},
+        {"A=a\\ b\\\\\nB=1", "a b\\"},
     };
 
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
