@@ -6,7 +6,9 @@ noinst_LIBRARIES += libcerts_logic.a libcerts.a
 
 libcerts_logic_a_SOURCES = \
 	certs/logic/conf_value.c \
+	certs/logic/key_kind.c \
 	certs/logic/name.c \
+	certs/logic/nicknames.c \
 	certs/logic/profile.c \
 	certs/logic/serial.c
 

@@ -275,6 +275,8 @@ enum q_err invite_nodes(const struct invite_params *params, struct q_failure *wh
 
     assert(params->valid_s >= 1 && params->valid_s <= INVITE_VALID_MAX_S);
     snprintf(one.cluster, sizeof(one.cluster), "%s", params->cluster);
+    if (err == Q_OK)
+        err = certs_ca_check_trust(stores.ca, why);
     if (err == Q_OK && !certs_ca_can_sign(stores.ca))
         err = q_fail(why, Q_ERR_INVALID,
                      "The arbiter cannot enrol nodes, because its certificate comes from an external CA. Get "

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "certs/enrol/ask.h"
+#include "certs/store/daemon_options.h"
 #include "certs/store/directory.h"
 #include "certs/store/node_store.h"
 #include "certs/x509/encode.h"
@@ -24,6 +25,7 @@ struct joining {
     struct certs_identity present; /* the present contents of the node's store */
     /* The cluster that the new certificate must be for. If empty, any cluster will do. */
     char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
+    struct key_kind kind;
     EVP_PKEY *key;
     /* The file that holds the key until its certificate is installed. */
     char pending[CODE_ID_SIZE + 16];
@@ -33,22 +35,37 @@ struct joining {
 
 /* ---- the key ------------------------------------------------------------------------------------------- */
 
+/*
+ * Chooses the kind of key. A renewal keeps the present kind, whatever the defaults are, unless asked not to.
+ */
+static enum q_err choose_kind(struct joining *j)
+{
+    if (j->params->code == NULL && !key_words_are_given(&j->params->key))
+        return Q_OK;
+    return daemon_options_key(TLS_ROLE_CLIENT, j->params->place->form, &j->params->key, &j->kind, j->why);
+}
+
 /* Reuses the key of an interrupted run, which the arbiter may have certified already, or makes a new one. */
 static enum q_err prepare_key(struct joining *j)
 {
+    bool renews = j->params->code == NULL;
     char id[CODE_ID_SIZE] = "renewal";
     struct certs_directory directory;
     enum q_err err = certs_directory_open(&directory, CERTS_NODE_PARENT, CERTS_CREATE, NULL, j->why);
 
     if (err != Q_OK)
         return err;
-    if (j->params->code != NULL)
+    if (!renews)
         code_id(j->code, id);
     snprintf(j->pending, sizeof(j->pending), "enrol-%s.key", id);
-    j->key_is_unseen = !certs_directory_has(&directory, j->pending);
+    err = certs_directory_read_pem(&directory, j->pending, NULL, &j->key, j->why);
+    /* A code is tied to its first key. A renewal is not, and may ask for another kind this time. */
+    j->key_is_unseen = err == Q_OK && (j->key == NULL || (renews && !certs_key_fits(j->key, &j->kind)));
     puts(j->key_is_unseen ? "Making a key" : "Reusing the key from an interrupted run");
-    err = j->key_is_unseen ? certs_key_new(CERTS_KIND_CLIENT, &j->key, j->why)
-                           : certs_directory_read_pem(&directory, j->pending, NULL, &j->key, j->why);
+    if (j->key_is_unseen) {
+        EVP_PKEY_free(j->key);
+        err = certs_key_new(CERTS_KIND_CLIENT, &j->kind, renews ? j->present.cert : NULL, &j->key, j->why);
+    }
     if (err == Q_OK && j->key_is_unseen)
         err = certs_directory_write_pem(&directory, j->pending, (struct certs_identity){.key = j->key},
                                         CERTS_MODE_SECRET, j->why);
@@ -191,7 +208,7 @@ static enum q_err read_store(struct joining *j)
     enum q_err err = certs_node_load(params->place, &j->present, j->why);
     bool complete = j->present.cert != NULL && j->present.key != NULL;
 
-    if (err == Q_ERR_NOT_FOUND && params->code != NULL)
+    if (params->code != NULL && (err == Q_ERR_NOT_FOUND || (err == Q_ERR_UNTRUSTED && params->replace)))
         err = Q_OK;
     if (err == Q_OK && params->code == NULL && !complete)
         err =
@@ -212,6 +229,8 @@ enum q_err join_cluster(const struct join_params *params, char cluster[CERTS_CLU
     struct ask_answer answer = {.outcome = ASK_FAILED};
     enum q_err err = params->code == NULL ? Q_OK : code_read(params->code, j.code, why);
 
+    if (err == Q_OK)
+        err = choose_kind(&j);
     if (err == Q_OK)
         err = read_store(&j);
     if (err == Q_OK)

@@ -12,6 +12,7 @@
 
 #include "certs/failure.h"
 #include "certs/logic/enrollee.h"
+#include "certs/logic/key_kind.h"
 #include "certs/logic/name.h"
 #include "certs/store/place.h"
 
@@ -25,6 +26,7 @@ struct join_params {
     const char *cluster;
     const char *node;                /* this node's name, or NULL */
     const struct enrollee *enrollee; /* NULL for a renewal */
+    struct key_words key;            /* the options for the new key */
     /* Overwrite certificates that the node has from another arbiter, or for another cluster. */
     bool replace;
 };

@@ -18,6 +18,7 @@
 #include "certs/enrol/handover.h"
 #include "certs/enrol/invitations.h"
 #include "certs/enrol/serve.h"
+#include "certs/store/daemon_options.h"
 #include "common/base/log_budget.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
@@ -194,6 +195,8 @@ int main(int argc, char **argv)
     give_way_to_the_arbiter();
     setting.place = call.database != NULL ? (struct certs_place){CERTS_NSS, call.database}
                                           : (struct certs_place){CERTS_PEM, call.files};
+    if (!daemon_options_nicknames_of(getppid(), &setting.nicknames))
+        daemon_options_nicknames(&setting.nicknames);
     log_open(&call.log);
     run(&setting);
     log_close();

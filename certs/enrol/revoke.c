@@ -123,6 +123,8 @@ enum q_err revoke_certificates(const struct revoke_params *params, size_t *count
     enum q_err err = arbiter_stores_open(params->place, params->cluster, &stores, why);
 
     if (err == Q_OK && !certs_ca_can_sign(stores.ca))
+        err = certs_ca_check_trust(stores.ca, why);
+    if (err == Q_OK && !certs_ca_can_sign(stores.ca))
         err = q_fail(why, Q_ERR_NOT_FOUND,
                      "The certificates of this arbiter come from an external CA, so they cannot be revoked "
                      "here. Import a new issuing CA on the arbiter, then its certificates on the remaining "

@@ -24,7 +24,7 @@
 #include "common/os/clock.h"
 #include "common/tls/peer_names.h"
 
-#define REQUEST_SIZE_MAX 8192
+#define REQUEST_SIZE_MAX 16384 /* a request for ML-DSA-87 alone has 10 KB */
 #define WHO_SIZE (CERTS_CLUSTER_NAME_LENGTH_MAX + CERTS_NODE_NAME_LENGTH_MAX + 32)
 
 /*
@@ -362,7 +362,7 @@ bool serve_node(const struct serve_setting *setting, int fd)
     struct enrol_session v = {.setting = setting};
     bool known = false;
 
-    if (certs_ca_open(&setting->place, CERTS_READ, &v.ca, &v.why) == Q_OK) {
+    if (certs_ca_open_as(&setting->place, &setting->nicknames, CERTS_READ, &v.ca, &v.why) == Q_OK) {
         known = talk(&v, certs_ca_identity(v.ca), fd);
     } else {
         log_line(LOG_ERR, "Enrolment: %s", v.why.text);

@@ -9,15 +9,17 @@
 
 #include <stdbool.h>
 
+#include "certs/logic/nicknames.h"
 #include "certs/store/place.h"
 
 #define SERVE_TIMEOUT_MS 10000
 
 struct serve_setting {
-    struct certs_place place; /* where the arbiter's certificates are */
-    const char *invitations;  /* the directory of invitations */
-    const char *socket;       /* the arbiter's control socket; may be NULL */
-    const char *peer;         /* address and port of the node, for the log */
+    struct nicknames nicknames; /* of the arbiter's certificate */
+    struct certs_place place;   /* where the arbiter's certificates are */
+    const char *invitations;    /* the directory of invitations */
+    const char *socket;         /* the arbiter's control socket; may be NULL */
+    const char *peer;           /* address and port of the node, for the log */
 };
 
 /*

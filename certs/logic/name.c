@@ -49,6 +49,15 @@ const char *certs_node_name_problem(const char *name)
     return strlen(name) > CERTS_NODE_NAME_LENGTH_MAX ? "is longer than 64 bytes" : NULL;
 }
 
+const char *certs_nickname_problem(const char *name)
+{
+    const char *problem = certs_node_name_problem(name);
+
+    if (problem == NULL && strchr(name, ':') != NULL)
+        return "contains a colon, with which NSS names a token";
+    return problem;
+}
+
 bool certs_names_one_node(const char *name)
 {
     return one_line_find_odd_blank(name).size == 0 && strpbrk(name, ",; |+&=@?[]{}()<>'\"") == NULL;

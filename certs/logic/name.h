@@ -41,6 +41,9 @@ bool certs_name_same(const char *a, const char *b);
 /* Checks a node's name like certs_name_problem(), but allows only 64 bytes, and reserves no names. */
 const char *certs_node_name_problem(const char *name);
 
+/* Checks the name of a new CA or server certificate like certs_node_name_problem(), and refuses colons. */
+const char *certs_nickname_problem(const char *name);
+
 /* Returns false if the name is a list, a pattern or the like: "n1,n2", "n1 n2", "n[1-2]", "root@n1". */
 bool certs_names_one_node(const char *name);
 

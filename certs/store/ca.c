@@ -3,7 +3,6 @@
 
 #include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 
 #include <openssl/rand.h>
@@ -16,26 +15,7 @@
 #include "certs/x509/encode.h"
 #include "common/os/clock.h"
 
-const struct store_owner ca_owner = {
-    .nickname = CERTS_NICK_SERVER,
-    .file = CERTS_PEM_SERVER,
-    .reader_group = "coroqnetd",
-    .missing =
-        "The arbiter has no certificates. If they were lost, use quorate restore, or else the migration's "
-        "copy in /var/backups. For a new arbiter, create them with corosync-qnetd-certutil -i",
-    .trust = 'T',
-    .signs = true};
-
-/* Returns the signing CA, or NULL. */
-static X509 *ca_signing(const struct store_material *m)
-{
-    return sk_X509_num(m->own.ca_certs) > 0 ? sk_X509_value(m->own.ca_certs, 0) : NULL;
-}
-
-/* --- New certificates ------------------------------------------------------------------------------ */
-
-/* Generates a serial number. `former` is the client certificate that is being renewed, or NULL. */
-static enum q_err draw_serial(int64_t made_ms, const X509 *former, uint64_t *serial, struct q_failure *why)
+enum q_err ca_draw_serial(int64_t made_ms, const X509 *former, uint64_t *serial, struct q_failure *why)
 {
     uint64_t random, former_serial;
 
@@ -48,160 +28,7 @@ static enum q_err draw_serial(int64_t made_ms, const X509 *former, uint64_t *ser
     return Q_OK;
 }
 
-/* Generates a key, and issues a certificate for it. If `signer` is NULL, the certificate is self-signed. */
-static enum q_err new_certificate(struct certs_order *order, const struct certs_signer *signer,
-                                  EVP_PKEY **key, X509 **cert, struct q_failure *why)
-{
-    enum q_err err = certs_key_new(order->kind, key, why);
-    const struct certs_signer self = {.cert = NULL, .key = *key};
-
-    order->now = time(NULL);
-    order->public_key = *key;
-    if (err == Q_OK)
-        err = draw_serial(clock_wall_ms(), NULL, &order->serial, why);
-    if (err == Q_OK)
-        err = certs_issue(order, signer != NULL ? signer : &self, cert, why);
-    if (err != Q_OK)
-        EVP_PKEY_free(*key);
-    return err;
-}
-
-enum q_err ca_new_signer(struct store_material *m, const struct certs_ca_params *params, bool another,
-                         struct q_failure *why)
-{
-    struct certs_order order = {.kind = CERTS_KIND_CA,
-                                .common_name = CERTS_CA_NAME,
-                                .numbered = another,
-                                .lifetime_s = params->lifetime_s};
-    EVP_PKEY *key;
-    X509 *cert;
-    enum q_err err = new_certificate(&order, NULL, &key, &cert, why);
-
-    if (err != Q_OK)
-        return err;
-    EVP_PKEY_free(m->ca_key);
-    m->ca_key = key;
-    if (m->own.ca_certs == NULL)
-        m->own.ca_certs = sk_X509_new_null();
-    if (m->own.ca_certs != NULL && sk_X509_unshift(m->own.ca_certs, cert) > 0)
-        return Q_OK;
-    X509_free(cert);
-    return certs_fail_memory(why);
-}
-
-enum q_err ca_new_server(struct store_material *m, const struct certs_ca_params *params,
-                         struct q_failure *why)
-{
-    const struct certs_signer signer = {.cert = ca_signing(m), .key = m->ca_key};
-    struct certs_order order = {.kind = CERTS_KIND_SERVER,
-                                .common_name = CERTS_SERVER_NAME,
-                                .alternatives = params->alternatives,
-                                .former = params->alternatives == NULL ? m->own.cert : NULL,
-                                .lifetime_s = params->lifetime_s};
-    EVP_PKEY *key;
-    X509 *cert;
-    enum q_err err = new_certificate(&order, &signer, &key, &cert, why);
-
-    if (err != Q_OK)
-        return err;
-    X509_free(m->own.cert);
-    EVP_PKEY_free(m->own.key);
-    m->own.cert = cert;
-    m->own.key = key;
-    return Q_OK;
-}
-
-/* --- Making a store -------------------------------------------------------------------------------- */
-
-/* Fails if any certificates have been issued, because a new CA would lock out the nodes that hold them. */
-static enum q_err check_nothing_issued(const struct certs_directory *directory, struct q_failure *why)
-{
-    STACK_OF(X509) * issued;
-    size_t count = 0; /* issued certificates, including unreadable ones */
-    enum q_err err = issued_all(directory, &issued, &count, why);
-
-    if (err != Q_OK)
-        return err;
-    count += (size_t)sk_X509_num(issued);
-    sk_X509_pop_free(issued, X509_free);
-    if (count == 0)
-        return Q_OK;
-    return q_fail(why, Q_ERR_BUSY,
-                  "The certificates in %s are damaged: certificates have been issued, but their CA or its "
-                  "key is missing. Restore the directory from a backup. To start over, which locks out all "
-                  "nodes, delete it first",
-                  directory->path);
-}
-
-static enum q_err complete(struct store_material *m, const struct certs_directory *directory,
-                           const struct certs_ca_params *params, struct q_failure *why)
-{
-    bool signs = ca_signing(m) != NULL && m->ca_key != NULL;
-    enum q_err err = Q_OK;
-
-    if (ca_signing(m) != NULL && m->own.cert != NULL && m->own.key != NULL)
-        return q_fail(why, Q_ERR_BUSY,
-                      "A CA already exists in %s. To add a node, run quorate invite. Removing that directory "
-                      "to start over locks out all nodes",
-                      directory->path);
-    if (!signs)
-        err = check_nothing_issued(directory, why);
-    if (err == Q_OK && !signs) {
-        /*
-         * Discard any leftovers. A key without its certificate, or a certificate without its CA, is of no
-         * use.
-         */
-        store_material_fini(m);
-        err = ca_new_signer(m, params, false, why);
-    }
-    return err == Q_OK ? ca_new_server(m, params, why) : err;
-}
-
-enum q_err certs_ca_create(const struct certs_place *place, const struct certs_ca_params *params,
-                           struct q_failure *why)
-{
-    struct certs_store store;
-    enum q_err err = store_load(&store, place, &ca_owner, CERTS_CREATE, why);
-
-    if (err == Q_OK)
-        err = complete(&store.material, &store.directory, params, why);
-    if (err == Q_OK)
-        err = store_save(&store, &store.material, why);
-    return store_close(&store, err);
-}
-
 /* --- Using a store --------------------------------------------------------------------------------- */
-
-enum q_err certs_ca_open(const struct certs_place *place, enum certs_access access, struct certs_ca **out,
-                         struct q_failure *why)
-{
-    struct certs_ca *a = calloc(1, sizeof(*a));
-    enum q_err err;
-
-    *out = NULL;
-    if (a == NULL)
-        return certs_fail_memory(why);
-    a->access = access;
-    err = store_load(&a->store, place, &ca_owner, access, why);
-    if (err == Q_OK && ca_signing(&a->store.material) == NULL)
-        err = q_fail(why, Q_ERR_NOT_FOUND,
-                     "The certificates in %s are not complete: there is no CA. Run "
-                     "corosync-qnetd-certutil -i to complete them.",
-                     place->dir);
-    if (err != Q_OK) {
-        certs_ca_close(a);
-        return err;
-    }
-    *out = a;
-    return Q_OK;
-}
-
-void certs_ca_close(struct certs_ca *ca)
-{
-    if (ca != NULL)
-        store_close(&ca->store, Q_OK);
-    free(ca);
-}
 
 bool certs_ca_can_sign(const struct certs_ca *ca)
 {
@@ -215,7 +42,7 @@ const EVP_PKEY *certs_ca_key(const struct certs_ca *ca)
 
 X509 *certs_ca_certificate(const struct certs_ca *ca)
 {
-    return ca_signing(&ca->store.material);
+    return sk_X509_value(ca->store.material.own.ca_certs, 0);
 }
 
 const struct certs_identity *certs_ca_identity(const struct certs_ca *ca)
@@ -251,6 +78,10 @@ enum q_err certs_ca_now_ms(const struct certs_ca *a, int64_t *now_ms, struct q_f
 
 enum q_err certs_ca_check_case(const struct certs_ca *a, const char *cluster_name, struct q_failure *why)
 {
+    const struct store_entry *signer = entries_find(&a->store.entries, certs_ca_certificate(a));
+
+    if (signer != NULL && entry_has_common_name(signer, cluster_name))
+        return q_fail(why, Q_ERR_INVALID, "The cluster name is the name of the CA itself.");
     return issued_check_case(&a->store.directory, cluster_name, why);
 }
 
@@ -267,6 +98,8 @@ static enum q_err check_order(const struct certs_ca *a, const struct certs_order
         (order->lifetime_s < CERTS_LIFETIME_MIN_S || order->lifetime_s > CERTS_LIFETIME_MAX_S))
         return q_fail(why, Q_ERR_INVALID, "A certificate cannot be valid for %lld seconds.",
                       (long long)order->lifetime_s);
+    if (a->store.material.ca_key == NULL && ca_check_signer_trust(&a->store, why) != Q_OK)
+        return Q_ERR_UNTRUSTED;
     if (a->store.material.ca_key == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND,
                       "The CA's private key is not in %s, because this arbiter uses an external CA. Have "
@@ -278,8 +111,7 @@ static enum q_err check_order(const struct certs_ca *a, const struct certs_order
 enum q_err certs_ca_issue(struct certs_ca *a, const struct certs_order *client, X509 **out,
                           struct q_failure *why)
 {
-    const struct certs_signer signer = {.cert = ca_signing(&a->store.material),
-                                        .key = a->store.material.ca_key};
+    const struct certs_signer signer = {.cert = certs_ca_certificate(a), .key = a->store.material.ca_key};
     struct certs_order order = *client;
     int64_t made_ms = 0;
     enum q_err err = check_order(a, client, why);
@@ -293,7 +125,7 @@ enum q_err certs_ca_issue(struct certs_ca *a, const struct certs_order *client, 
     while (err == Q_OK && (*out == NULL || certs_ca_has_record(a, *out))) {
         X509_free(*out);
         *out = NULL;
-        err = draw_serial(made_ms, client->former, &order.serial, why);
+        err = ca_draw_serial(made_ms, client->former, &order.serial, why);
         if (err == Q_OK)
             err = certs_issue(&order, &signer, out, why);
     }

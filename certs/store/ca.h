@@ -9,7 +9,7 @@
  * With CERTS_READ, nothing is locked or written, and read permission is enough. That is how the enrolment
  * program issues certificates; the next command that root runs adds them to the record.
  *
- * NSS is used only inside certs_ca_open and certs_ca_create. An open store consists of OpenSSL objects in
+ * NSS is used only while a store is read or saved. An open store consists of OpenSSL objects in
  * memory, and the descriptor that holds the lock.
  */
 #ifndef QUORATE_CERTS_STORE_CA_H
@@ -20,6 +20,7 @@
 #include <openssl/x509.h>
 
 #include "certs/failure.h"
+#include "certs/logic/nicknames.h"
 #include "certs/store/directory.h"
 #include "certs/store/place.h"
 #include "certs/x509/identity.h"
@@ -31,16 +32,24 @@ struct certs_ca;
 struct certs_ca_params {
     /* The server's alternative names, as in struct certs_order. NULL keeps the present names. */
     const char *const *alternatives;
-    int64_t lifetime_s; /* 0: the default */
+    int64_t lifetime_s;  /* 0: the default */
+    struct key_kind key; /* unspecified: like the key that is replaced, or else the default */
+    /* For certs_ca_create() and certs_ca_add(): the names of the CA and the server certificate, or NULL. */
+    const char *ca_name, *nickname;
 };
 
 /*
  * Creates the store, with keys and certificates for the CA and the server, and exports the CA. Fails with
  * Q_ERR_BUSY if a complete store exists. If an interrupted run, of our tool or upstream's, has left an
- * incomplete store, this completes it and keeps a usable CA.
+ * incomplete store, this completes it. It never removes a CA or a key, and fails with Q_ERR_UNTRUSTED if the
+ * store's CA only lacks its trust.
  */
 enum q_err certs_ca_create(const struct certs_place *place, const struct certs_ca_params *params,
                            struct q_failure *why);
+
+/* Adds another CA and server certificate to an NSS database. Fails with Q_ERR_BUSY if a name is in use. */
+enum q_err certs_ca_add(const struct certs_place *place, const struct certs_ca_params *params,
+                        struct q_failure *why);
 
 /*
  * Installs a server certificate from an external CA, with its key, intermediates and trusted CAs (all
@@ -52,21 +61,52 @@ enum q_err certs_ca_import(const struct certs_place *place, const struct certs_i
 
 /*
  * Creates a store from the keys and certificates of a backup, which are borrowed. No store may exist at
- * `place` yet. `ca_key` may be NULL.
+ * `place` yet. `ca_key` may be NULL. The server certificate gets the first of the `nicknames`.
  */
-enum q_err certs_ca_restore(const struct certs_place *place, const struct certs_identity *server,
-                            EVP_PKEY *ca_key, struct q_failure *why);
+enum q_err certs_ca_restore(const struct certs_place *place, const struct nicknames *nicknames,
+                            const struct certs_identity *server, EVP_PKEY *ca_key, struct q_failure *why);
 
-/* Copies a whole store from NSS to PEM, or back. The target must not exist yet (certs_place_exists). */
+/*
+ * Copies a whole store from NSS to PEM, or back. The target must not exist yet (certs_place_exists). Fails if
+ * the target cannot hold all of it.
+ */
 enum q_err certs_ca_convert(const struct certs_place *source, const struct certs_place *target,
                             struct q_failure *why);
 
 /*
  * Opens the arbiter's store, which borrows place->dir until it is closed. Returns Q_ERR_NOT_FOUND if there is
- * no store, or if it has no CA.
+ * no store, or if it has no CA, and Q_ERR_UNTRUSTED if it trusts none of its CAs. In the arbiter's usual
+ * database, it finds the server certificate by the arbiter's setting cert_nickname.
  */
 enum q_err certs_ca_open(const struct certs_place *place, enum certs_access access, struct certs_ca **out,
                          struct q_failure *why);
+
+/* Opens the store like certs_ca_open(), but goes by these nicknames, unless they are NULL. */
+enum q_err certs_ca_open_as(const struct certs_place *place, const struct nicknames *nicknames,
+                            enum certs_access access, struct certs_ca **out, struct q_failure *why);
+
+/*
+ * Makes the CA of this name the one that signs, until the store is closed. NULL stands for upstream's
+ * default, if the store has that. Q_ERR_NOT_FOUND: no such CA has its key here. Q_ERR_UNTRUSTED: the arbiter
+ * would reject what it signs.
+ */
+enum q_err certs_ca_choose(struct certs_ca *ca, const char *name, struct q_failure *why);
+
+/* Fails with Q_ERR_UNTRUSTED if the CA of the arbiter's certificate has its key here, but is not trusted. */
+enum q_err certs_ca_check_trust(const struct certs_ca *ca, struct q_failure *why);
+
+/* Fails with Q_ERR_NOT_FOUND, and advice, if the store has no certificate with the arbiter's nickname. */
+enum q_err certs_ca_check_own(const struct certs_ca *ca, struct q_failure *why);
+
+/* Returns the server certificates with other nicknames, one for each index from 0 on, and then NULL. */
+X509 *certs_ca_other_server(const struct certs_ca *ca, size_t index);
+
+/*
+ * Returns whether the store has keys that are neither the arbiter's nor the signing CA's, and lists them in
+ * words. The key of a former CA does not count, because nothing needs it.
+ */
+#define CERTS_MORE_SIZE 512
+bool certs_ca_has_more(const struct certs_ca *ca, char text[CERTS_MORE_SIZE]);
 
 /* Drops the lock and all keys. NULL is allowed. */
 void certs_ca_close(struct certs_ca *ca);
@@ -106,7 +146,7 @@ enum q_err certs_ca_issue(struct certs_ca *ca, const struct certs_order *client,
 
 /*
  * Fails with Q_ERR_INVALID if a certificate was issued for a name that differs from cluster_name only in
- * case. certs_ca_issue() makes the same check.
+ * case, or if the signing CA has that name. certs_ca_issue() makes the same check.
  */
 enum q_err certs_ca_check_case(const struct certs_ca *ca, const char *cluster_name, struct q_failure *why);
 

@@ -4,41 +4,54 @@
  * key. An arbiter also has its signing CA and that CA's key. A node may have the key of a pending request.
  */
 
+#include "certs/logic/name.h"
 #include "certs/store/form.h"
+#include "common/tls/peer_names.h"
 
 /* ---- reading ------------------------------------------------------------------------------------------- */
 
-/* Loads the signing CA's key, and moves that CA to the front of the trusted CAs. */
-static enum q_err load_ca(const struct certs_directory *directory, struct store_material *out,
-                          struct q_failure *why)
+/* Adds the CA that signs to the entries. Files have no nicknames, but its exported copy may show one. */
+static enum q_err load_ca(struct certs_store *store, struct q_failure *why)
 {
-    STACK_OF(X509) *trusted = out->own.ca_certs, *signing = NULL;
-    EVP_PKEY *key = NULL;
-    enum q_err err = certs_directory_read_pem(directory, CERTS_PEM_CA_KEY, &signing, &key, why);
+    STACK_OF(X509) *certs = NULL;
+    struct store_entry ca = {.has_key = true};
+    char name[NICKNAME_SIZE];
+    enum q_err err = certs_directory_read_pem(&store->directory, CERTS_PEM_CA_KEY, &certs, &ca.key, why);
 
-    for (int i = 0; err == Q_OK && signing != NULL && i < sk_X509_num(trusted); i++) {
-        if (!certs_same(sk_X509_value(trusted, i), sk_X509_value(signing, 0)))
-            continue;
-        sk_X509_unshift(trusted, sk_X509_delete(trusted, i)); /* cannot fail: the list does not grow */
-        out->ca_key = key;
-        key = NULL;
-        break;
+    if (err == Q_OK && certs != NULL) {
+        ca.cert = sk_X509_value(certs, 0);
+        ca.is_trusted = certs_on_list(ca.cert, store->material.own.ca_certs);
+        tls_name_field(X509_get_subject_name(ca.cert), NID_commonName, name, sizeof(name));
+        err =
+            entries_add(&store->entries, ca, store_has_named_export(store, name) ? name : CERTS_NICK_CA, why);
     }
-    sk_X509_pop_free(signing, X509_free);
-    EVP_PKEY_free(key);
+    sk_X509_pop_free(certs, X509_free);
+    EVP_PKEY_free(ca.key);
     return err;
 }
 
-static enum q_err load(const struct certs_directory *directory, const struct store_owner *owner,
-                       struct store_material *out, struct q_failure *why)
+static enum q_err load(struct certs_store *store, struct q_failure *why)
 {
+    struct certs_identity *own = &store->material.own;
     enum q_err err =
-        certs_directory_read_pem(directory, owner->file, &out->own.intermediates, &out->own.key, why);
+        certs_directory_read_pem(&store->directory, store->owner->file, &own->intermediates, &own->key, why);
 
-    out->own.cert = sk_X509_shift(out->own.intermediates);
+    own->cert = sk_X509_shift(own->intermediates);
     if (err == Q_OK)
-        err = certs_directory_read_pem(directory, CERTS_PEM_CA, &out->own.ca_certs, NULL, why);
-    return err == Q_OK && owner->signs ? load_ca(directory, out, why) : err;
+        err = certs_directory_read_pem(&store->directory, CERTS_PEM_CA, &own->ca_certs, NULL, why);
+    if (err == Q_OK && store->owner->signs)
+        err = load_ca(store, why);
+    for (int i = 0; err == Q_OK && i < sk_X509_num(own->ca_certs); i++) {
+        const struct store_entry ca = {.cert = sk_X509_value(own->ca_certs, i), .is_trusted = true};
+
+        if (entries_find(&store->entries, ca.cert) == NULL)
+            err = entries_add(&store->entries, ca, NULL, why);
+    }
+    if (err == Q_OK && own->cert != NULL)
+        err = entries_add(&store->entries,
+                          (struct store_entry){.cert = own->cert, .key = own->key, .has_key = true},
+                          store->nickname, why);
+    return err;
 }
 
 static enum q_err find_key(const struct certs_directory *directory, X509 *cert, EVP_PKEY **key,
@@ -92,15 +105,18 @@ static enum q_err widen_ca_certs(struct certs_directory *directory, const STACK_
     return err;
 }
 
-static enum q_err save(struct certs_directory *directory, const struct store_owner *owner,
-                       const struct store_material *m, struct q_failure *why)
+static enum q_err save(struct certs_store *store, const struct store_material *m, struct q_failure *why)
 {
+    struct certs_directory *directory = &store->directory;
+    const struct store_owner *owner = store->owner;
     const struct certs_identity ca = {.cert = sk_X509_value(m->own.ca_certs, 0), .key = m->ca_key};
     STACK_OF(X509) *exported = store_exported(m);
     enum q_err err = exported != NULL ? Q_OK : certs_fail_memory(why);
 
     if (err == Q_OK && m->own.cert != NULL)
         err = widen_ca_certs(directory, m->own.ca_certs, why);
+    if (err == Q_OK && m->ca_key != NULL)
+        err = store_export(store, m, false, why);
     if (err == Q_OK && m->ca_key != NULL)
         err = certs_directory_write_pem(directory, CERTS_PEM_CA_KEY, ca, CERTS_MODE_SHARED, why);
     if (err == Q_OK && m->own.cert != NULL)

@@ -3,8 +3,13 @@
 
 libcerts_a_SOURCES += \
 	certs/store/ca.c \
+	certs/store/ca_create.c \
+	certs/store/ca_open.c \
 	certs/store/ca_transfer.c \
+	certs/store/capacity.c \
+	certs/store/daemon_options.c \
 	certs/store/directory.c \
+	certs/store/entries.c \
 	certs/store/form.c \
 	certs/store/form_pem.c \
 	certs/store/issued.c \

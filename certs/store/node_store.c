@@ -19,6 +19,20 @@ enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *
     return store_exists(place, &node_owner, why);
 }
 
+/*
+ * Fails if the store has a CA that is not trusted, and no other. The `given` CAs may repair that, but must
+ * not replace it. `given` may be NULL.
+ */
+static enum q_err check_trust(const struct certs_store *store, const STACK_OF(X509) * given,
+                              struct q_failure *why)
+{
+    EACH_ENTRY (entry, &store->entries) {
+        if (certs_on_list(entry->cert, given))
+            return Q_OK;
+    }
+    return store_check_trust(store, why);
+}
+
 /* --- Making a store -------------------------------------------------------------------------------- */
 
 enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X509) * ca_certs,
@@ -35,6 +49,8 @@ enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X50
         err =
             q_fail(why, Q_ERR_BUSY,
                    "A CA certificate already exists in %s. To start over, remove that directory", place->dir);
+    if (err == Q_OK)
+        err = check_trust(&store, ca_certs, why);
     if (err == Q_OK)
         err = store_save(&store, &wanted, why);
     return store_close(&store, err);
@@ -80,20 +96,22 @@ enum q_err certs_node_accept(const struct certs_place *place, X509 *cert,
 {
     struct certs_store store;
     enum q_err err = store_load(&store, place, &node_owner, CERTS_CHANGE, why);
-    struct store_material wanted = {.own.ca_certs = store.material.own.ca_certs};
+    struct certs_identity wanted = {.ca_certs = store.material.own.ca_certs};
 
-    store.material.own.ca_certs = NULL;
-    wanted.own.intermediates = X509_chain_up_ref((STACK_OF(X509) *)(uintptr_t)intermediates);
+    wanted.intermediates = X509_chain_up_ref((STACK_OF(X509) *)(uintptr_t)intermediates);
     if (X509_up_ref(cert) == 1)
-        wanted.own.cert = cert;
+        wanted.cert = cert;
     if (err == Q_OK)
-        err = find_key(&store, &wanted.own, why);
+        err = store_check_trust(&store, why);
     if (err == Q_OK)
-        err = store_save(&store, &wanted, why);
+        err = find_key(&store, &wanted, why);
+    if (err == Q_OK)
+        err = store_replace(&store, &wanted, why);
+    store.material.own.ca_certs = NULL; /* they belong to `wanted` */
     if (err == Q_OK && out != NULL)
-        *out = wanted.own;
+        *out = wanted;
     else
-        store_material_fini(&wanted);
+        certs_identity_fini(&wanted);
     return store_close(&store, err);
 }
 
@@ -130,7 +148,7 @@ static enum q_err choose_ca_certs(const struct certs_place *place, const struct 
 enum q_err certs_node_install(const struct certs_place *place, const struct certs_identity *identity,
                               enum certs_replace replace, struct q_failure *why)
 {
-    struct store_material wanted = {0};
+    struct certs_identity wanted = {0};
     bool may_make = sk_X509_num(identity->ca_certs) > 0;
     struct certs_store store;
     enum q_err err;
@@ -138,12 +156,14 @@ enum q_err certs_node_install(const struct certs_place *place, const struct cert
     if (EVP_PKEY_eq(identity->key, X509_get0_pubkey(identity->cert)) != 1)
         return q_fail(why, Q_ERR_INVALID, "The private key does not belong to the certificate.");
     err = store_load(&store, place, &node_owner, may_make ? CERTS_CREATE : CERTS_CHANGE, why);
+    if (err == Q_OK && replace == CERTS_KEEP_CA_CERTS)
+        err = check_trust(&store, identity->ca_certs, why);
     if (err == Q_OK)
-        err = choose_ca_certs(place, &store.material.own, identity, replace, &wanted.own, why);
+        err = choose_ca_certs(place, &store.material.own, identity, replace, &wanted, why);
     if (err == Q_OK)
-        err = chain_check_client(&wanted.own, why);
+        err = chain_check_client(&wanted, why);
     if (err == Q_OK)
-        err = store_save(&store, &wanted, why);
+        err = store_replace(&store, &wanted, why);
     return store_close(&store, err);
 }
 
@@ -163,6 +183,8 @@ enum q_err certs_node_load(const struct certs_place *place, struct certs_identit
     struct certs_store store;
     enum q_err err = store_load(&store, place, &node_owner, CERTS_READ, why);
 
+    if (err == Q_OK)
+        err = store_check_trust(&store, why);
     *out = store.material.own;
     store.material.own = (struct certs_identity){0};
     if (err != Q_OK)

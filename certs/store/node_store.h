@@ -66,7 +66,10 @@ enum q_err certs_node_install(const struct certs_place *place, const struct cert
 enum q_err certs_node_write(const struct certs_place *place, const char *name, const struct q_buf *bytes,
                             mode_t mode, struct q_failure *why);
 
-/* Loads the store without locking or writing. Missing parts are NULL. Q_ERR_NOT_FOUND: no store. */
+/*
+ * Loads the store without locking or writing. Missing parts are NULL. Q_ERR_NOT_FOUND: no store.
+ * Q_ERR_UNTRUSTED: it has a CA, but trusts none.
+ */
 enum q_err certs_node_load(const struct certs_place *place, struct certs_identity *out,
                            struct q_failure *why);
 

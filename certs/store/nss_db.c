@@ -25,6 +25,7 @@
 #include "common/tls/nss_objects.h"
 
 #define PASSWORD_SIZE_MAX 512
+#define REPLACED_KEY "replaced key" /* the nickname of a key whose certificate has been removed */
 
 const char *const nss_db_files[NSS_DB_FILE_COUNT] = {"pkcs11.txt", "key4.db", "cert9.db"};
 
@@ -179,21 +180,38 @@ static bool same(const CERTCertificate *a, X509 *b)
     return equal;
 }
 
-/* Gives the certificate this nickname, if it is in the database. */
-static enum q_err rename_cert(struct nss_db *db, X509 *cert, const char *nickname, struct q_failure *why)
+/* Returns the database's copy of a certificate, for the caller to destroy, or NULL. */
+static CERTCertificate *find_cert(struct nss_db *db, X509 *cert)
 {
     CERTCertList *all = PK11_ListCertsInSlot(db->slot);
-    enum q_err err = Q_OK;
+    CERTCertificate *found = NULL;
 
     if (all == NULL)
-        return fail_nss(why, db, "Cannot list");
-    for (CERTCertListNode *n = CERT_LIST_HEAD(all); err == Q_OK && !CERT_LIST_END(n, all);
+        return NULL;
+    for (CERTCertListNode *n = CERT_LIST_HEAD(all); found == NULL && !CERT_LIST_END(n, all);
          n = CERT_LIST_NEXT(n)) {
-        if (same(n->cert, cert) && (n->cert->nickname == NULL || strcmp(n->cert->nickname, nickname) != 0) &&
-            __PK11_SetCertificateNickname(n->cert, nickname) != SECSuccess)
-            err = fail_nss(why, db, "Cannot rename a certificate in");
+        if (same(n->cert, cert))
+            found = CERT_DupCertificate(n->cert);
     }
     CERT_DestroyCertList(all);
+    return found;
+}
+
+enum q_err nss_db_rename_cert(struct nss_db *db, X509 *cert, const char *nickname, struct q_failure *why)
+{
+    char *subject = X509_NAME_oneline(X509_get_subject_name(cert), NULL, 0);
+    const char *name = nickname != NULL ? nickname : subject;
+    CERTCertificate *found = find_cert(db, cert);
+    enum q_err err = Q_OK;
+
+    if (name == NULL)
+        err = certs_fail_memory(why);
+    else if (found != NULL && (found->nickname == NULL || strcmp(found->nickname, name) != 0) &&
+             __PK11_SetCertificateNickname(found, name) != SECSuccess)
+        err = fail_nss(why, db, "Cannot rename a certificate in");
+    if (found != NULL)
+        CERT_DestroyCertificate(found);
+    OPENSSL_free(subject);
     return err;
 }
 
@@ -204,7 +222,7 @@ enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, 
     const char *name = nickname != NULL ? nickname : subject;
     CERTCertificate *item = to_nss(cert);
     CERTCertTrust flags;
-    enum q_err err = name != NULL ? rename_cert(db, cert, name, why) : certs_fail_memory(why);
+    enum q_err err = name != NULL ? nss_db_rename_cert(db, cert, name, why) : certs_fail_memory(why);
 
     memset(&flags, 0, sizeof(flags));
     if (err == Q_OK && (item == NULL || CERT_DecodeTrustString(&flags, trust) != SECSuccess ||
@@ -219,55 +237,45 @@ enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, 
     return err;
 }
 
-/* Returns any certificate with this nickname, even if it has no private key, or NULL. */
-static X509 *without_key(const char *nickname)
+enum q_err nss_db_drop_cert(struct nss_db *db, X509 *cert, struct q_failure *why)
 {
-    CERTCertificate *cert = PK11_FindCertFromNickname(nickname, NULL);
-    X509 *out = cert != NULL ? nss_to_x509(cert) : NULL;
-
-    if (cert != NULL)
-        CERT_DestroyCertificate(cert);
-    return out;
-}
-
-enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert, EVP_PKEY **key,
-                           struct q_failure *why)
-{
-    SECKEYPrivateKey *found_key;
-    CERTCertificate *found;
-    bool any = nss_find_with_key(nickname, &found, &found_key);
+    CERTCertificate *found = find_cert(db, cert);
+    SECKEYPrivateKey *key = found != NULL ? PK11_FindKeyByAnyCert(found, NULL) : NULL;
     enum q_err err = Q_OK;
 
-    *cert = NULL;
-    if (found != NULL)
-        *cert = nss_to_x509(found);
-    else if (any)
-        *cert = without_key(nickname);
-    if (found == NULL)
-        err = q_fail(why, Q_ERR_NOT_FOUND, "There is no certificate \"%s\"%s in the database %s.", nickname,
-                     any ? " with its key" : "", db->dir);
-    else if (*cert == NULL)
-        err = q_fail(why, Q_ERR_INVALID, "The certificate \"%s\" in the database %s is damaged.", nickname,
-                     db->dir);
-    else if (nss_key_export(db->slot, found_key, key) != Q_OK)
-        err = fail_nss(why, db, "Cannot export a private key from");
+    if (found == NULL || (key != NULL && PK11_SetPrivateKeyNickname(key, REPLACED_KEY) != SECSuccess) ||
+        SEC_DeletePermCertificate(found) != SECSuccess)
+        err = fail_nss(why, db, "Cannot remove a certificate from");
+    SECKEY_DestroyPrivateKey(key);
     if (found != NULL)
         CERT_DestroyCertificate(found);
-    SECKEY_DestroyPrivateKey(found_key);
     return err;
 }
 
-static bool on_list(const CERTCertificate *cert, const STACK_OF(X509) * keep)
+static enum q_err list_one(struct nss_db *db, CERTCertificate *cert, char flag, struct store_entries *out,
+                           struct q_failure *why)
 {
-    for (int i = 0; i < sk_X509_num(keep); i++) {
-        if (same(cert, sk_X509_value(keep, i)))
-            return true;
-    }
-    return false;
+    const unsigned wanted = flag == 'C' ? CERTDB_TRUSTED_CA : CERTDB_TRUSTED_CLIENT_CA;
+    SECKEYPrivateKey *key = PK11_FindKeyByAnyCert(cert, NULL);
+    struct store_entry entry = {.cert = nss_to_x509(cert), .has_key = key != NULL};
+    CERTCertTrust trust;
+    enum q_err err = Q_OK;
+
+    entry.is_trusted = CERT_GetCertTrust(cert, &trust) == SECSuccess && (trust.sslFlags & wanted) != 0;
+    if (key != NULL)
+        (void)nss_key_export(db->slot, key, &entry.key); /* a failure matters only if the key is needed */
+    if (entry.cert != NULL)
+        err = entries_add(out, entry, cert->nickname, why);
+    else if (key != NULL)
+        err = q_fail(why, Q_ERR_INVALID, "The certificate \"%s\" in the database %s is damaged.",
+                     cert->nickname != NULL ? cert->nickname : "", db->dir);
+    SECKEY_DestroyPrivateKey(key);
+    X509_free(entry.cert);
+    EVP_PKEY_free(entry.key);
+    return err;
 }
 
-enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, const char *nickname,
-                             struct q_failure *why)
+enum q_err nss_db_list(struct nss_db *db, char flag, struct store_entries *out, struct q_failure *why)
 {
     CERTCertList *all = PK11_ListCertsInSlot(db->slot);
     enum q_err err = Q_OK;
@@ -275,68 +283,9 @@ enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, con
     if (all == NULL)
         return fail_nss(why, db, "Cannot list");
     for (CERTCertListNode *n = CERT_LIST_HEAD(all); err == Q_OK && !CERT_LIST_END(n, all);
-         n = CERT_LIST_NEXT(n)) {
-        bool named =
-            nickname != NULL && n->cert->nickname != NULL && strcmp(n->cert->nickname, nickname) == 0;
-
-        /*
-         * Recognise a CA by its certificate, not by its trust flags, which an interrupted change may have
-         * removed.
-         */
-        if ((named || CERT_IsCACert(n->cert, NULL)) && !on_list(n->cert, keep) &&
-            SEC_DeletePermCertificate(n->cert) != SECSuccess)
-            err = fail_nss(why, db, "Cannot remove a certificate from");
-    }
+         n = CERT_LIST_NEXT(n))
+        err = list_one(db, n->cert, flag, out, why);
     CERT_DestroyCertList(all);
-    return err;
-}
-
-/* --- Lists of certificates --------------------------------------------------------------------------- */
-
-static bool wanted(CERTCertificate *cert, char flag)
-{
-    const unsigned any = CERTDB_TRUSTED_CA | CERTDB_TRUSTED_CLIENT_CA | CERTDB_USER;
-    CERTCertTrust trust;
-    bool known = CERT_GetCertTrust(cert, &trust) == SECSuccess;
-    SECKEYPrivateKey *key;
-
-    if (flag != 0)
-        return known && (trust.sslFlags & (flag == 'C' ? CERTDB_TRUSTED_CA : CERTDB_TRUSTED_CLIENT_CA)) != 0;
-    if (known && (trust.sslFlags & any) != 0)
-        return false;
-    key = PK11_FindKeyByAnyCert(cert, NULL);
-    SECKEY_DestroyPrivateKey(key);
-    return key == NULL;
-}
-
-enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname, STACK_OF(X509) * *out,
-                       struct q_failure *why)
-{
-    CERTCertList *all = PK11_ListCertsInSlot(db->slot);
-    enum q_err err = Q_OK;
-
-    *out = sk_X509_new_null();
-    if (all == NULL || *out == NULL)
-        err = fail_nss(why, db, "Cannot list");
-    for (CERTCertListNode *n = err == Q_OK ? CERT_LIST_HEAD(all) : NULL; n != NULL && !CERT_LIST_END(n, all);
-         n = CERT_LIST_NEXT(n)) {
-        bool first = first_nickname != NULL && n->cert->nickname != NULL &&
-                     strcmp(n->cert->nickname, first_nickname) == 0;
-        X509 *cert = wanted(n->cert, flag) ? nss_to_x509(n->cert) : NULL;
-        int place = first ? 0 : -1;
-
-        if (cert != NULL && sk_X509_insert(*out, cert, place) <= 0) {
-            X509_free(cert);
-            err = certs_fail_memory(why);
-            break;
-        }
-    }
-    if (all != NULL)
-        CERT_DestroyCertList(all);
-    if (err != Q_OK) {
-        sk_X509_pop_free(*out, X509_free);
-        *out = NULL;
-    }
     return err;
 }
 
@@ -410,7 +359,19 @@ enum q_err nss_db_find_key(struct nss_db *db, const X509 *cert, EVP_PKEY **key, 
     return err;
 }
 
-enum q_err nss_db_drop_idle_keys(struct nss_db *db, unsigned *count, struct q_failure *why)
+static bool may_be_dropped(SECKEYPrivateKey *key, const char *const *nicknames)
+{
+    char *own = PK11_GetPrivateKeyNickname(key);
+    bool is_listed = own != NULL && strcmp(own, REPLACED_KEY) == 0;
+
+    for (; own != NULL && *nicknames != NULL; nicknames++)
+        is_listed |= strcmp(own, *nicknames) == 0;
+    PORT_Free(own);
+    return is_listed;
+}
+
+enum q_err nss_db_drop_idle_keys(struct nss_db *db, const char *const *nicknames, unsigned *count,
+                                 struct q_failure *why)
 {
     SECKEYPrivateKeyList *keys = PK11_ListPrivateKeysInSlot(db->slot);
     enum q_err err = Q_OK;
@@ -420,8 +381,11 @@ enum q_err nss_db_drop_idle_keys(struct nss_db *db, unsigned *count, struct q_fa
         return Q_OK;
     for (SECKEYPrivateKeyListNode *n = PRIVKEY_LIST_HEAD(keys); err == Q_OK && !PRIVKEY_LIST_END(n, keys);
          n = PRIVKEY_LIST_NEXT(n)) {
-        CERTCertificate *cert = PK11_GetCertFromPrivateKey(n->key);
+        CERTCertificate *cert;
 
+        if (!may_be_dropped(n->key, nicknames))
+            continue;
+        cert = PK11_GetCertFromPrivateKey(n->key);
         if (cert != NULL)
             CERT_DestroyCertificate(cert);
         else if (PK11_DeleteTokenPrivateKey(SECKEY_CopyPrivateKey(n->key), PR_TRUE) !=

@@ -12,6 +12,7 @@
 #include <openssl/x509.h>
 
 #include "certs/failure.h"
+#include "certs/store/entries.h"
 
 struct nss_db;
 
@@ -35,24 +36,14 @@ enum q_err nss_db_close(struct nss_db *db, enum q_err err, struct q_failure *why
 
 /* ---- reading ------------------------------------------------------------------------------------------- */
 
-/*
- * Finds the certificate with this nickname, and its private key. Of several, it takes the newest valid one.
- * Fails with Q_ERR_NOT_FOUND if no such certificate has a key; *cert is then a certificate without a key, or
- * NULL.
- */
-enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert, EVP_PKEY **key,
-                           struct q_failure *why);
-
 /* Finds the private key of this certificate, for the caller to free. Q_ERR_NOT_FOUND if there is none. */
 enum q_err nss_db_find_key(struct nss_db *db, const X509 *cert, EVP_PKEY **key, struct q_failure *why);
 
 /*
- * Lists certificates by their trust. `flag` is 'C' for CAs that may sign servers, 'T' for CAs that may sign
- * clients, or 0 for intermediates, which have neither trust nor a key. The list is in the database's order,
- * except that the certificate named first_nickname comes first. first_nickname may be NULL.
+ * Adds all certificates to `out`, with their keys. `flag` says which count as trusted: 'C' for CAs that may
+ * sign servers, or 'T' for CAs that may sign clients.
  */
-enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname, STACK_OF(X509) * *out,
-                       struct q_failure *why);
+enum q_err nss_db_list(struct nss_db *db, char flag, struct store_entries *out, struct q_failure *why);
 
 /* ---- writing ------------------------------------------------------------------------------------------- */
 
@@ -67,18 +58,22 @@ enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname,
 enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, const char *trust,
                            struct q_failure *why);
 
-/* Stores a private key. The nickname is for people only. */
+/* Stores a private key. Its nickname matters only to nss_db_drop_idle_keys(). */
 enum q_err nss_db_put_key(struct nss_db *db, const EVP_PKEY *key, const char *nickname,
                           struct q_failure *why);
 
-/*
- * Removes all CAs, and all certificates with this nickname, except those in `keep`. `nickname` may be NULL.
- * No keys are removed.
- */
-enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, const char *nickname,
-                             struct q_failure *why);
+/* Changes a certificate's nickname. If `nickname` is NULL, it is derived from the subject. */
+enum q_err nss_db_rename_cert(struct nss_db *db, X509 *cert, const char *nickname, struct q_failure *why);
 
-/* Removes the private keys that belong to no certificate in the database, and sets *count to their number. */
-enum q_err nss_db_drop_idle_keys(struct nss_db *db, unsigned *count, struct q_failure *why);
+/* Removes a certificate. Its key is only marked for nss_db_drop_idle_keys(). */
+enum q_err nss_db_drop_cert(struct nss_db *db, X509 *cert, struct q_failure *why);
+
+/*
+ * Removes private keys that belong to no certificate, and sets *count to their number. Such a key may still
+ * be precious, so it goes only if nss_db_drop_cert() has marked it, or if it has one of the `nicknames`. That
+ * list ends with NULL.
+ */
+enum q_err nss_db_drop_idle_keys(struct nss_db *db, const char *const *nicknames, unsigned *count,
+                                 struct q_failure *why);
 
 #endif

@@ -31,6 +31,8 @@ struct certs_place {
 
 /* The CA as certutil exports it, in the arbiter's database directory. */
 #define CERTS_EXPORTED_CA "qnetd-cacert.crt"
+/* The same for a CA that was given a name, in either form of store. */
+#define CERTS_EXPORTED_NAMED_CA(name) "qnetd-cacert-" name ".crt"
 
 /* The list of what an arbiter has revoked, beside its certificates (certs/store/revoked.h). */
 #define CERTS_REVOKED "revoked"

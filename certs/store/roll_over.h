@@ -19,22 +19,22 @@
 bool roll_over_has_begun(const struct certs_ca *ca);
 
 /*
- * Creates a new key and certificate for the arbiter. If params->alternatives is NULL, the names stay the
- * same. Q_ERR_BUSY: a rollover is in progress. Q_ERR_NOT_FOUND: the store lacks the CA's key or the arbiter's
- * certificate.
+ * Creates a new key and certificate for the arbiter, from the same CA. If params->alternatives is NULL, the
+ * names stay the same. Q_ERR_BUSY: a rollover is in progress. Q_ERR_NOT_FOUND: the store lacks the CA's key
+ * or the arbiter's certificate.
  */
 enum q_err roll_over_renew(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
 
 /*
- * Adds a new CA, which signs the nodes' certificates from now on. The old CA stays trusted. Q_ERR_NOT_FOUND:
- * the store lacks the CA's key or the arbiter's certificate.
+ * Checks that the store's CA can be replaced, as both steps do. Q_ERR_NOT_FOUND: the store lacks the CA's key
+ * or the arbiter's certificate. Q_ERR_INVALID: the arbiter uses several CAs or server certificates.
  */
+enum q_err roll_over_check(const struct certs_ca *ca, struct q_failure *why);
+
+/* Adds a new CA, which signs the nodes' certificates from now on. The old CA stays trusted. */
 enum q_err roll_over_begin(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
 
-/*
- * Gives the arbiter a certificate from the new CA, and stops trusting the old CA. Q_ERR_NOT_FOUND: the store
- * lacks the CA's key or the arbiter's certificate.
- */
+/* Gives the arbiter a certificate from the new CA, and stops trusting the old CA. */
 enum q_err roll_over_finish(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
 
 #endif

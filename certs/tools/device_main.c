@@ -11,6 +11,7 @@
 #include "certs/enrol/reach.h"
 #include "certs/logic/conf_value.h"
 #include "certs/logic/name.h"
+#include "certs/store/daemon_options.h"
 #include "certs/store/directory.h"
 #include "certs/store/node_store.h"
 #include "certs/tools/listing.h"
@@ -24,6 +25,7 @@
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
+#include "common/os/kept_text.h"
 
 #define REQUEST_FILE "qdevice-net-node.crq"
 #define PKCS12_FILE "qdevice-net-node.p12"
@@ -46,6 +48,7 @@ struct node_certutil {
 static void usage(const char *program)
 {
     printf("Usage: %s [-i|-m|-M|-r|-Q] [-c certificate] [-n cluster_name]\n"
+           "       [-k type] [-g bits] [-q set]\n"
            "\n"
            "Manages this node's certificate for the arbiter. To get one, run quorate enrol.\n"
            "\n"
@@ -66,6 +69,7 @@ static void usage(const char *program)
            "                              do all of that as root over ssh\n"
            "    -S COMMAND, -C COMMAND      use these instead of ssh and scp\n"
            "\n"
+           "The new key, for -r, -Q and --renew:\n" TOOL_KEY_HELP "\n"
            "  --pem                       use PEM files instead of the NSS database\n"
            "  --format=text|json          output of --list\n"
            "  -h, --help                  print this text\n"
@@ -119,13 +123,16 @@ static int request(const struct node_certutil *call)
 {
     X509_REQ *request = NULL;
     struct q_failure why;
+    struct key_kind kind;
     EVP_PKEY *key = NULL;
     struct q_buf bytes = {0};
     enum q_err err;
 
     if (!tool_check_name(call->name))
         return TOOL_ARGUMENT;
-    err = certs_key_new(CERTS_KIND_CLIENT, &key, &why);
+    err = daemon_options_key(TLS_ROLE_CLIENT, call->place.form, &call->common.key, &kind, &why);
+    if (err == Q_OK)
+        err = certs_key_new(CERTS_KIND_CLIENT, &kind, NULL, &key, &why);
     if (err == Q_OK)
         err = certs_node_add_key(&call->place, key, &why);
     if (err == Q_OK) {
@@ -251,7 +258,8 @@ static int renew(const struct node_certutil *call)
     struct join_params params = {.place = &call->place,
                                  .host = call->host,
                                  .port = call->port != 0 ? (uint16_t)call->port : ARBITER_PORT_DEFAULT,
-                                 .cluster = ""};
+                                 .cluster = "",
+                                 .key = call->common.key};
     const char *problem = call->host == NULL ? use_configured_arbiter(call, arbiter, &params) : NULL;
     struct q_failure why;
     enum q_err err;
@@ -329,12 +337,31 @@ static int list(const struct node_certutil *call)
     return listing_end(&listing) ? TOOL_OK : TOOL_FAILED;
 }
 
-/* Runs the script for -Q. The arguments after the options are the hosts, beginning with the arbiter. */
-static int quick_start(const struct node_certutil *call, int argc, char **argv)
+/* --- -Q -------------------------------------------------------------------------------------------- */
+
+/* Returns the options that ask for this kind of key, spelled so that upstream's tools understand them too. */
+static const char *key_options(const struct key_kind *kind)
 {
+    if (kind->type == KEY_UNSPECIFIED)
+        return "";
+    if (kind->type == KEY_RSA)
+        return kept_text("-k rsa -g %u", kind->bits);
+    return kept_text("-k %s -q %s", key_type_name(kind->type), kind->set->nss_name);
+}
+
+/*
+ * Runs the script. The arguments after the options are the hosts, beginning with the arbiter. That has
+ * defaults of its own, so it hears of the `kind` of key only if the options have asked for it.
+ */
+static int run_quick_start(const struct node_certutil *call, const struct key_kind *kind, int argc,
+                           char **argv)
+{
+    const char *node_key = key_options(kind);
+    const char *arbiter_key = key_words_are_given(&call->common.key) ? node_key : "";
     const char *arbiter_db = CERTS_ARBITER_NSS, *node_parent = CERTS_NODE_PARENT;
-    const char *const first[] = {"sh",        "-c",       quick_start_script, argv[0],  arbiter_db,
-                                 node_parent, call->name, call->ssh,          call->scp};
+    const char *const first[] = {"sh",        "-c",       quick_start_script, argv[0],   arbiter_db,
+                                 node_parent, call->name, call->ssh,          call->scp, arbiter_key,
+                                 node_key};
     const size_t count = ARRAY_COUNT(first);
     const char **words = calloc(count + (size_t)argc + 1, sizeof(*words));
     int status;
@@ -347,6 +374,19 @@ static int quick_start(const struct node_certutil *call, int argc, char **argv)
     status = tool_fail_text(TOOL_FAILED, "Cannot run /bin/sh: %s", strerror(errno));
     free(words);
     return status;
+}
+
+static int quick_start(const struct node_certutil *call, int argc, char **argv)
+{
+    struct key_kind kind;
+    struct q_failure why;
+
+    if (!tool_check_name(call->name))
+        return TOOL_ARGUMENT;
+    if (daemon_options_key(TLS_ROLE_CLIENT, CERTS_NSS, &call->common.key, &kind, &why) != Q_OK)
+        return tool_fail_text(TOOL_FAILED, "%s%s", why.text,
+                              kind.type == KEY_MLDSA ? " -Q makes only NSS databases." : "");
+    return run_quick_start(call, &kind, argc, argv);
 }
 
 /* --- Command line ---------------------------------------------------------------------------------- */
@@ -396,7 +436,7 @@ int main(int argc, char **argv)
     case COMMON_LIST:
         return list(&call);
     case 'Q':
-        return tool_check_name(call.name) ? quick_start(&call, argc, argv) : TOOL_ARGUMENT;
+        return quick_start(&call, argc, argv);
     default:
         usage(argv[0]);
         /*

@@ -12,6 +12,7 @@
 #include "certs/enrol/invitations.h"
 #include "certs/logic/name.h"
 #include "certs/store/ca.h"
+#include "certs/store/daemon_options.h"
 #include "certs/store/revoked.h"
 #include "certs/store/roll_over.h"
 #include "certs/tools/listing.h"
@@ -34,6 +35,7 @@ struct qnetd_certutil {
     struct certs_place place; /* where the arbiter's certificates are now */
     const char *file;
     const char *name;
+    const char *ca_name, *nickname; /* the arguments of -C and -S */
     int64_t lifetime_s;
     char server_names[SERVER_NAMES_MAX][SERVER_NAME_SIZE];
     const char *alternatives[SERVER_NAMES_MAX + 1];
@@ -44,7 +46,8 @@ struct qnetd_certutil {
 
 static void usage(const char *program)
 {
-    printf("Usage: %s [-i|-s] [-c certificate] [-G] [-n cluster_name] [--pem]\n"
+    printf("Usage: %s [-i|-I|-s] [-c certificate] [-G] [-n cluster_name]\n"
+           "       [-C name] [-S name] [-k type] [-g bits] [-q set] [--pem]\n"
            "\n"
            "Manages the arbiter's CA and certificates. To add or remove a node, run\n"
            "quorate invite or quorate revoke.\n"
@@ -52,9 +55,13 @@ static void usage(const char *program)
            "  -i                      create the CA and the arbiter's certificate\n"
            "    --server-name NAME      add a host name or address; may be repeated\n"
            "    --days N                validity (default: 100 years)\n"
-           "  -s -c FILE -n CLUSTER   sign the request in FILE; accepts --days\n"
-           "  --renew                 replace the arbiter's certificate and key;\n"
-           "                          accepts --server-name and --days\n"
+           "    -C NAME                 the name of the CA (default: QNet CA)\n"
+           "    -S NAME                 the nickname of the arbiter's certificate\n"
+           "  -I -C NAME -S NAME      add another CA and certificate, like -i\n"
+           "  -s -c FILE -n CLUSTER   sign the request in FILE; accepts --days,\n"
+           "                          and -C for the CA that signs\n"
+           "  --renew                 replace the arbiter's certificates and keys;\n"
+           "                          accepts --server-name, --days, and -S for one\n"
            "  --roll-over begin       add a new CA; then renew each node\n"
            "  --roll-over finish      stop accepting the old CA\n"
            "    --force                 even if that locks nodes out\n"
@@ -63,6 +70,7 @@ static void usage(const char *program)
            "                          install a certificate from an external CA\n"
            "  --convert pem|nss       copy the certificates to the other format\n"
            "\n"
+           "The new keys, for -i, -I, --renew and --roll-over:\n" TOOL_KEY_HELP "\n"
            "  --pem                   use PEM files instead of the NSS database\n"
            "  --format=text|json      output of --list\n"
            "  -G                      ignored; files are never group writable\n"
@@ -74,7 +82,7 @@ static void usage(const char *program)
            program, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM);
 }
 
-/* --- -i: create the CA --- */
+/* --- -i and -I: create a CA --- */
 
 static bool add_server_name(struct qnetd_certutil *call, const char *name)
 {
@@ -111,23 +119,87 @@ static bool daemon_has_user(void)
     return geteuid() != 0 || arbiter_data_dir() != NULL || getpwnam(INVITATIONS_USER) != NULL;
 }
 
+/* Returns whether the arguments of -C and -S can name new certificates. If not, it prints why. */
+static bool check_new_names(const struct qnetd_certutil *call)
+{
+    const char *of_ca = call->ca_name != NULL ? certs_nickname_problem(call->ca_name) : NULL;
+    const char *of_server = call->nickname != NULL ? certs_nickname_problem(call->nickname) : NULL;
+
+    if (of_ca == NULL && call->ca_name != NULL && certs_name_same(call->ca_name, CERTS_SERVER_NAME))
+        of_ca = "is the name of the arbiter itself";
+    if (of_server == NULL && call->nickname != NULL && strchr(call->nickname, ',') != NULL)
+        of_server = "contains a comma, which would end it in the setting cert_nickname";
+    if (of_ca != NULL)
+        fprintf(stderr, "The name after -C %s.\n", of_ca);
+    if (of_server != NULL)
+        fprintf(stderr, "The name after -S %s.\n", of_server);
+    return of_ca == NULL && of_server == NULL;
+}
+
+/* Collects the settings for a new CA and server certificate. Returns the exit status. */
+static int describe_new(struct qnetd_certutil *call, enum certs_form form, struct certs_ca_params *params)
+{
+    struct q_failure why;
+
+    *params = (struct certs_ca_params){.alternatives = call->alternatives,
+                                       .lifetime_s = call->lifetime_s,
+                                       .ca_name = call->ca_name,
+                                       .nickname = call->nickname};
+    if (!check_new_names(call))
+        return TOOL_ARGUMENT;
+    if (daemon_options_key(TLS_ROLE_SERVER, form, &call->common.key, &params->key, &why) != Q_OK)
+        return tool_fail(&why, TOOL_FAILED);
+    add_host_name(call);
+    return TOOL_OK;
+}
+
+/* Prints where the new CA is, and a note if the arbiter will not use the new certificate as it is set up. */
+static void report_new(const struct qnetd_certutil *call, const struct certs_place *place)
+{
+    struct nicknames used;
+    bool is_used;
+
+    if (call->ca_name != NULL)
+        printf("QNetd CA certificate is exported as %s/" CERTS_EXPORTED_NAMED_CA("%s") "\n", place->dir,
+               call->ca_name);
+    else
+        printf("QNetd CA certificate is exported as %s/%s\n", place->dir,
+               place->form == CERTS_PEM ? CERTS_PEM_CA : CERTS_EXPORTED_CA);
+    if (call->nickname == NULL)
+        return;
+    daemon_options_nicknames(&used);
+    is_used = used.count == 0 ? strcmp(call->nickname, CERTS_NICK_SERVER) == 0
+                              : nicknames_have(&used, call->nickname);
+    if (place->form == CERTS_PEM)
+        fputs("Note: PEM files have no nicknames, so the arbiter needs no setting for this certificate.\n",
+              stderr);
+    else if (!is_used)
+        fprintf(
+            stderr,
+            "Note: the arbiter uses the certificate \"%s\" only if its setting cert_nickname names it. That "
+            "setting replaces the default, so name every certificate that is needed; see "
+            "corosync-qnetd(8).\n",
+            call->nickname);
+}
+
 static int initialize(struct qnetd_certutil *call)
 {
     const bool pem = call->common.pem || arbiter_data_dir() != NULL;
     const struct certs_place place = {.form = pem ? CERTS_PEM : CERTS_NSS,
                                       .dir = pem ? CERTS_ARBITER_PEM : CERTS_ARBITER_NSS};
-    const struct certs_ca_params params = {.alternatives = call->alternatives,
-                                           .lifetime_s = call->lifetime_s};
+    struct certs_ca_params params;
     struct q_failure why;
     enum q_err err;
+    int status = describe_new(call, place.form, &params);
 
+    if (status != TOOL_OK)
+        return status;
     if (!daemon_has_user())
         return tool_fail_text(TOOL_FAILED,
                               "The user %s, which corosync-qnetd runs as, does not exist yet, so no "
                               "certificates were created. After make install, run systemd-sysusers, then "
                               "retry. " ARBITER_DATA_ADVICE,
                               INVITATIONS_USER);
-    add_host_name(call);
     if (!certs_place_exists(&place))
         puts("Creating new key and cert db\nCreating new CA");
     (void)invitations_make_parent(NULL); /* a failure is ignored: the arbiter can run without it */
@@ -136,7 +208,22 @@ static int initialize(struct qnetd_certutil *call)
         return tool_fail_text(TOOL_FAILED, "%s " ARBITER_DATA_ADVICE, why.text);
     if (err != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
-    printf("QNetd CA certificate is exported as %s/%s\n", place.dir, pem ? CERTS_PEM_CA : CERTS_EXPORTED_CA);
+    report_new(call, &place);
+    return TOOL_OK;
+}
+
+static int add_ca(struct qnetd_certutil *call)
+{
+    struct certs_ca_params params;
+    struct q_failure why;
+    int status = describe_new(call, call->place.form, &params);
+
+    if (status != TOOL_OK)
+        return status;
+    if (certs_ca_add(&call->place, &params, &why) != Q_OK)
+        return tool_fail(&why, TOOL_FAILED);
+    puts("Creating new CA");
+    report_new(call, &call->place);
     return TOOL_OK;
 }
 
@@ -183,8 +270,11 @@ static int sign_key(const struct qnetd_certutil *call, EVP_PKEY *key)
 
     if (certs_ca_open(&call->place, CERTS_CHANGE, &ca, &why) != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
-    puts("Signing cluster certificate");
-    err = note_other_key(ca, call->name, key, &why);
+    err = certs_ca_choose(ca, call->ca_name, &why);
+    if (err == Q_OK) {
+        puts("Signing cluster certificate");
+        err = note_other_key(ca, call->name, key, &why);
+    }
     if (err == Q_OK)
         err = certs_ca_issue(ca, &order, &cert, &why);
     if (err == Q_OK)
@@ -269,7 +359,7 @@ static void list_invitations(struct listing *listing, const struct certs_ca *ca)
 }
 
 /*
- * Lists the CAs, the arbiter's certificate, and the issued certificates. Certificates from a CA that is no
+ * Lists the CAs, the arbiter's certificates, and the issued certificates. Certificates from a CA that is no
  * longer trusted are listed as "dropped".
  */
 static void list_certificates(struct listing *listing, const struct certs_ca *ca,
@@ -280,6 +370,8 @@ static void list_certificates(struct listing *listing, const struct certs_ca *ca
         listing_add(listing, i > 0 && roll_over_has_begun(ca) ? "former_ca" : "ca",
                     sk_X509_value(listing->ca_certs, i));
     listing_add(listing, "arbiter", certs_ca_identity(ca)->cert);
+    for (size_t i = 0; certs_ca_other_server(ca, i) != NULL; i++)
+        listing_add(listing, "arbiter", certs_ca_other_server(ca, i));
     for (int i = 0; i < sk_X509_num(issued); i++) {
         X509 *cert = sk_X509_value(issued, i);
 
@@ -322,12 +414,17 @@ static int list(const struct qnetd_certutil *call)
 
 static int roll_over(const struct qnetd_certutil *call)
 {
-    const struct certs_ca_params params = {.alternatives =
-                                               call->alternative_count > 0 ? call->alternatives : NULL,
-                                           .lifetime_s = call->lifetime_s};
-    const char *step = call->common.operation == OPTION_RENEW ? NULL : call->step;
+    struct certs_ca_params params = {.alternatives = call->alternative_count > 0 ? call->alternatives : NULL,
+                                     .lifetime_s = call->lifetime_s};
+    struct q_failure why;
 
-    return roll_run(&call->place, &params, step, call->force);
+    /* Without an option, the new key is like the old one, whatever the defaults say. */
+    if (key_words_are_given(&call->common.key) &&
+        daemon_options_key(TLS_ROLE_SERVER, call->place.form, &call->common.key, &params.key, &why) != Q_OK)
+        return tool_fail(&why, TOOL_FAILED);
+    if (call->common.operation == OPTION_RENEW)
+        return roll_renew(&call->place, &params, call->nickname);
+    return roll_run(&call->place, &params, call->step, call->force);
 }
 
 /* --- Command line ---------------------------------------------------------------------------------- */
@@ -363,15 +460,34 @@ static void check_data_dir(int operation)
         exit(tool_fail(&why, TOOL_FAILED));
 }
 
+/*
+ * Exits if one of our own commands is given a name that it would not follow, and so might change another
+ * certificate than the one that is meant.
+ */
+static void check_names_apply(const struct qnetd_certutil *call)
+{
+    int operation = call->common.operation;
+
+    if (operation < OPTION_LONG || operation == COMMON_LIST)
+        return;
+    if (call->ca_name != NULL)
+        exit(tool_fail_text(TOOL_FAILED, "Option -C is only for -i, -I and -s."));
+    if (call->nickname != NULL && operation != OPTION_RENEW)
+        exit(tool_fail_text(TOOL_FAILED, "Option -S is only for -i, -I and --renew."));
+}
+
 int main(int argc, char **argv)
 {
     static struct qnetd_certutil call;
     const struct option_row rows[] = {
         {'i', .select = &call.common.operation},
+        {'I', .select = &call.common.operation},
         {'s', .select = &call.common.operation},
         {'G', .name = NULL}, /* accepted, but ignored: files are never group writable */
         {'c', .text = &call.file},
         {'n', .text = &call.name},
+        {'C', .text = &call.ca_name},
+        {'S', .text = &call.nickname},
         {0, "days", .take = take_days, .context = &call},
         {0, "server-name", .take = take_server_name, .context = &call},
         {OPTION_RENEW, "renew", .select = &call.common.operation},
@@ -381,11 +497,14 @@ int main(int argc, char **argv)
     };
 
     tool_init(&call.common, rows, argc, argv);
+    check_names_apply(&call);
     check_data_dir(call.common.operation);
     certs_place_choose(call.common.pem, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &call.place);
     switch (call.common.operation) {
     case 'i':
         return initialize(&call);
+    case 'I':
+        return add_ca(&call);
     case 's':
         return sign_request(&call);
     case OPTION_RENEW:

@@ -3,9 +3,10 @@
 # corosync-qdevice-net-certutil -Q (certificates.md 5), built into that program: runs its other operations on the arbiter and on all nodes of a
 # cluster, by ssh and scp as root. Every step is checked, files travel through directories that nobody else can prepare, and the next run
 # repairs one that stopped half way.
-#   sh -c SCRIPT PROGRAM ARBITER_DATABASE NODE_DIRECTORY CLUSTER SSH SCP ARBITER NODE...
+#   sh -c SCRIPT PROGRAM ARBITER_DATABASE NODE_DIRECTORY CLUSTER SSH SCP ARBITER_KEY NODE_KEY ARBITER NODE...
+# ARBITER_KEY and NODE_KEY are the options for their new keys, and may be empty.
 set -f
-arbiter_db=$1 node_db=$2/nssdb node_dir=$2 cluster=$3 ssh=$4 scp=$5 arbiter=$6 first=$7
+arbiter_db=$1 node_db=$2/nssdb node_dir=$2 cluster=$3 ssh=$4 scp=$5 arbiter_key=$6 node_key=$7 arbiter=$8 first=$9
 # On every node from before the first step until after the last: a database beside it is our own, and not complete.
 unfinished=$node_dir/quick-start-unfinished
 
@@ -44,9 +45,9 @@ deliver() { # HOST FILE TARGET WORD...: runs the words on the target, with a cop
     return $status
 }
 
-[ $# -ge 6 ] || stop 2 "Name the arbiter's host, and then the nodes."
-[ $# -ge 7 ] || stop 2 "Name the nodes after the arbiter's host."
-shift 5
+[ $# -ge 8 ] || stop 2 "Name the arbiter's host, and then the nodes."
+[ $# -ge 9 ] || stop 2 "Name the nodes after the arbiter's host."
+shift 7
 for host; do
     case $host in -* | '') stop 2 "\"$host\" is not a host";; esac
 done
@@ -60,19 +61,22 @@ for node; do
     on "$node" sh -c 'command -v "$0" >/dev/null' "$0" || stop 1 "Cannot run $0 on $node. Check ssh, and install it there."
     if on "$node" test -e "$unfinished"; then
         on "$node" rm -rf "$node_db" || failed "$node" "Removing an unfinished database"
-    elif on "$node" test -e "$node_db/cert9.db"; then
+    elif on "$node" test -e "$node_db/cert9.db" -o -e "$node_db/cert8.db"; then
         stop 1 "$node has certificates already. To start over, remove $node_db there."
     fi
 done
 for node; do
     on "$node" mkdir -p "$node_dir" && on "$node" touch "$unfinished" || failed "$node" "Beginning"
 done
-on "$arbiter" test -e "$arbiter_db/qnetd-cacert.crt" -a -e "$arbiter_db/cert9.db" || on "$arbiter" corosync-qnetd-certutil -i ||
+# shellcheck disable=SC2086 # several options
+on "$arbiter" test -e "$arbiter_db/qnetd-cacert.crt" -a -e "$arbiter_db/cert9.db" ||
+    on "$arbiter" corosync-qnetd-certutil -i $arbiter_key ||
     failed "$arbiter" "Making the arbiter's certificates"
 for node; do
     deliver "$arbiter" "$arbiter_db/qnetd-cacert.crt" "$node" "$0" -i -c || failed "$node" "Taking the arbiter's CA"
 done
-on "$first" "$0" -r -n "$cluster" || failed "$first" "Making the request"
+# shellcheck disable=SC2086 # several options
+on "$first" "$0" -r -n "$cluster" $node_key || failed "$first" "Making the request"
 deliver "$first" "$node_db/qdevice-net-node.crq" "$arbiter" corosync-qnetd-certutil -s -n "$cluster" -c ||
     failed "$arbiter" "Signing the request"
 deliver "$arbiter" "$arbiter_db/cluster-$cluster.crt" "$first" "$0" -M -c || failed "$first" "Taking the certificate"

@@ -9,9 +9,62 @@
 
 #include "certs/enrol/invitations.h"
 #include "certs/enrol/invite.h"
+#include "certs/store/daemon_options.h"
 #include "certs/store/revoked.h"
 #include "certs/store/roll_over.h"
 #include "certs/tools/tool.h"
+
+/* ---- renewal ------------------------------------------------------------------------------------------- */
+
+/* Renews one certificate, and prints the result. *is_there says whether the store has that certificate. */
+static enum q_err renew_one(const struct certs_place *place, const struct certs_ca_params *params,
+                            const char *nickname, bool is_one_of_several, bool *is_there)
+{
+    struct nicknames only = {0};
+    struct certs_ca *ca;
+    struct q_failure why;
+    enum q_err err;
+
+    nicknames_add(&only, nickname);
+    err = certs_ca_open_as(place, &only, CERTS_CHANGE, &ca, &why);
+    *is_there = err != Q_OK || certs_ca_identity(ca)->cert != NULL;
+    if (err == Q_OK)
+        err = roll_over_renew(ca, params, &why);
+    certs_ca_close(ca);
+    if (is_one_of_several)
+        fprintf(err == Q_OK ? stdout : stderr, "%s: ", nickname);
+    if (err == Q_OK)
+        puts("The arbiter has a new certificate and key. A running corosync-qnetd loads them within seconds");
+    else
+        fprintf(stderr, "%s\n", why.text);
+    return err;
+}
+
+int roll_renew(const struct certs_place *place, const struct certs_ca_params *params, const char *nickname)
+{
+    struct nicknames list = {0};
+    bool has_renewed = false, has_failed = false;
+
+    if (nickname != NULL)
+        nicknames_add(&list, nickname);
+    else if (place->form == CERTS_NSS)
+        daemon_options_nicknames(&list);
+    if (list.count == 0)
+        nicknames_add(&list, CERTS_NICK_SERVER);
+    if (list.count > 1 && params->key.type != KEY_UNSPECIFIED)
+        return tool_fail_text(
+            TOOL_FAILED, "The arbiter uses several certificates, which need different kinds of key. Name "
+                         "the one to change with -S.");
+    for (size_t i = 0; i < list.count; i++) {
+        bool is_there;
+
+        if (renew_one(place, params, list.names[i], list.count > 1, &is_there) == Q_OK)
+            has_renewed = true;
+        else if (is_there) /* like the arbiter, pass over a nickname that leads nowhere */
+            has_failed = true;
+    }
+    return has_renewed && !has_failed ? TOOL_OK : TOOL_FAILED;
+}
 
 /* ---- who has not renewed yet --------------------------------------------------------------------------- */
 
@@ -125,21 +178,19 @@ static enum q_err check_ready(const struct certs_ca *ca, const struct certs_plac
 int roll_run(const struct certs_place *place, const struct certs_ca_params *params, const char *step,
              bool force)
 {
-    bool begins = step != NULL && strcmp(step, "begin") == 0;
+    bool begins = strcmp(step, "begin") == 0;
     const char *done = "The arbiter now accepts only certificates from its current CA";
     struct arbiter_stores stores;
     struct q_failure why;
     enum q_err err;
 
-    if (step != NULL && !begins && strcmp(step, "finish") != 0)
+    if (!begins && strcmp(step, "finish") != 0)
         return tool_fail_text(TOOL_ARGUMENT,
                               "\"%s\" is not a step: use --roll-over begin or --roll-over finish.", step);
     err = arbiter_stores_open(place, NULL, &stores, &why);
-    if (err == Q_OK && step == NULL) {
-        err = roll_over_renew(stores.ca, params, &why);
-        done =
-            "The arbiter has a new certificate and key. A running corosync-qnetd loads them within seconds";
-    } else if (err == Q_OK && begins) {
+    if (err == Q_OK)
+        err = roll_over_check(stores.ca, &why);
+    if (err == Q_OK && begins) {
         err = roll_over_begin(stores.ca, params, &why);
         done = "A new CA was added; a running corosync-qnetd loads it within seconds. Now run on each node: "
                "corosync-qdevice-net-certutil --renew (for upstream tools see " Q_DOCDIR

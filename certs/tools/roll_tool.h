@@ -11,9 +11,12 @@
 #include "certs/store/ca.h"
 
 /*
- * Runs the `step` of --roll-over, or --renew if that is NULL. With `force`, it goes ahead even if nodes are
- * locked out. Returns the exit status.
+ * Runs --renew, for the certificate with this nickname or, if that is NULL, for all that the arbiter uses.
+ * Returns the exit status.
  */
+int roll_renew(const struct certs_place *place, const struct certs_ca_params *params, const char *nickname);
+
+/* Runs the `step` of --roll-over, with `force` even if nodes are locked out. Returns the exit status. */
 int roll_run(const struct certs_place *place, const struct certs_ca_params *params, const char *step,
              bool force);
 

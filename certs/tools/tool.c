@@ -19,6 +19,9 @@ void tool_init(struct certutil_options *call, const struct option_row *own, int 
                                            .like_script = true};
     const struct option_row rows[] = {
         {'h', "help", .select = &call->operation},
+        {'k', .text = &call->key.type},
+        {'g', .text = &call->key.bits},
+        {'q', .text = &call->key.set},
         {0, "pem", .flag = &call->pem},
         {COMMON_LIST, "list", .select = &call->operation},
         {COMMON_IMPORT, "import", .select = &call->operation},

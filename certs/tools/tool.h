@@ -11,6 +11,7 @@
 #include <stddef.h>
 
 #include "certs/failure.h"
+#include "certs/logic/key_kind.h"
 #include "certs/x509/decode.h"
 #include "common/base/buf.h"
 #include "common/os/options.h"
@@ -39,7 +40,15 @@ struct certutil_options {
     bool json;
     const char *form; /* the argument of --convert */
     struct transfer_files files;
+    struct key_words key;
 };
+
+/* The part of --help about the options in `key`. */
+#define TOOL_KEY_HELP                                                                                        \
+    "  -k TYPE    rsa, ec, or (only with --pem) mldsa\n"                                                     \
+    "  -g BITS    the size for rsa: 2048 to 8192\n"                                                          \
+    "  -q SET     for ec: nistp256, nistp384 or nistp521;\n"                                                 \
+    "             for mldsa: ML-DSA-44, ML-DSA-65 or ML-DSA-87\n"
 
 /*
  * Sets up a certificate tool: makes new files private, makes stdout line-buffered, and parses the shared

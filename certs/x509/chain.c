@@ -4,12 +4,11 @@
 #include <string.h>
 
 #include <openssl/err.h>
-#include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
 #include "certs/logic/name.h"
-#include "certs/x509/issue.h"
+#include "certs/x509/key.h"
 #include "common/base/cert_names.h"
 #include "common/tls/bare_ca.h"
 #include "common/tls/flaw.h"
@@ -222,16 +221,6 @@ enum q_err chain_check_name(X509 *cert, const char *cluster_name, struct q_failu
 
 /* --- Certificates that the daemons refuse ------------------------------------------------------------ */
 
-/* Returns the security level of the daemons' TLS, which comes from OpenSSL's build and configuration. */
-static int daemon_security_level(void)
-{
-    SSL_CTX *context = SSL_CTX_new(TLS_method());
-    int level = context != NULL ? SSL_CTX_get_security_level(context) : 0;
-
-    SSL_CTX_free(context);
-    return level;
-}
-
 /* Checks that the daemons would load each CA, and that some CA allows the peers' `usage` (XKU_...). */
 static enum q_err check_trusted(const STACK_OF(X509) * ca_certs, uint32_t usage, struct q_failure *why)
 {
@@ -255,7 +244,7 @@ bool chain_is_unsuitable(const struct certs_identity *identity, enum tls_role ro
     bool is_server = role == TLS_ROLE_SERVER;
     struct verification v = {.purpose = is_server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT,
                              .flags = X509_V_FLAG_NO_CHECK_TIME,
-                             .security_level = daemon_security_level()};
+                             .security_level = certs_security_level()};
     EVP_PKEY *key = X509_get0_pubkey(identity->cert);
 
     if (key == NULL)

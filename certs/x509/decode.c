@@ -9,6 +9,7 @@
 #include <openssl/pkcs12.h>
 
 #include "certs/x509/fips.h"
+#include "certs/x509/key.h"
 #include "common/base/text.h"
 #include "common/tls/pem_text.h"
 #include "common/tls/vetting.h"
@@ -307,7 +308,8 @@ enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size,
                      out->key == NULL ? "private key" : "certificate that belongs to its key");
     } else if (sk_X509_num(others) >= CERTS_PER_FILE_MAX) {
         err = q_fail(why, Q_ERR_INVALID, "%s holds more than %d certificates.", name, CERTS_PER_FILE_MAX);
-    } else if (EVP_PKEY_get_bits(out->key) > KEY_BITS_MAX || !is_consistent(out->key)) {
+    } else if ((EVP_PKEY_get_bits(out->key) > KEY_BITS_MAX && certs_key_kind(out->key).type != KEY_MLDSA) ||
+               !is_consistent(out->key)) {
         err = q_fail(why, Q_ERR_INVALID,
                      "The private key in %s is damaged or too long. Create the file again with "
                      "corosync-qdevice-net-certutil -M.",

@@ -34,6 +34,14 @@ bool certs_on_list(const X509 *cert, const STACK_OF(X509) * list)
     return false;
 }
 
+void certs_take_off_list(const X509 *cert, STACK_OF(X509) * list)
+{
+    for (int i = sk_X509_num(list) - 1; i >= 0; i--) {
+        if (certs_same(sk_X509_value(list, i), cert))
+            X509_free(sk_X509_delete(list, i));
+    }
+}
+
 int certs_count_on_list(const STACK_OF(X509) * certs, const STACK_OF(X509) * list)
 {
     int count = 0;

@@ -29,6 +29,8 @@ void certs_identity_fini(struct certs_identity *identity);
  */
 bool certs_same(const X509 *a, const X509 *b);
 bool certs_on_list(const X509 *cert, const STACK_OF(X509) * list);
+/* Removes and frees the copies of `cert` on the list, which may be NULL. */
+void certs_take_off_list(const X509 *cert, STACK_OF(X509) * list);
 /* Returns how many of `certs` are on the list. */
 int certs_count_on_list(const STACK_OF(X509) * certs, const STACK_OF(X509) * list);
 

@@ -5,78 +5,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <openssl/bn.h>
-#include <openssl/core_names.h>
 #include <openssl/err.h>
-#include <openssl/rsa.h>
 #include <openssl/x509v3.h>
 
 #include "certs/logic/serial.h"
 #include "certs/x509/identity.h"
-#include "common/base/array.h"
 #include "common/tls/peer_names.h"
 
-#define KEY_BITS 2048
-#define RSA_BITS_MIN 2048
-#define RSA_BITS_MAX 8192
-
-/* --- Keys ------------------------------------------------------------------------------------------ */
-
-enum q_err certs_key_new(enum certs_kind kind, EVP_PKEY **out, struct q_failure *why)
-{
-    *out = kind == CERTS_KIND_SERVER ? EVP_EC_gen("P-256") : EVP_RSA_gen(KEY_BITS);
-    return *out != NULL ? Q_OK : certs_fail_openssl(why, "Cannot generate a key");
-}
-
-static bool usable_curve(EVP_PKEY *key)
-{
-    static const char *const usable[] = {"prime256v1", "P-256", "secp384r1", "P-384", "secp521r1", "P-521"};
-    char name[64];
-    size_t length;
-
-    /* Reject a curve given by explicit parameters, as the daemons do (common/tls/vetting.h). */
-    if (EVP_PKEY_get_utf8_string_param(key, OSSL_PKEY_PARAM_EC_ENCODING, name, sizeof(name), &length) != 1 ||
-        strcmp(name, OSSL_PKEY_EC_ENCODING_GROUP) != 0 ||
-        EVP_PKEY_get_utf8_string_param(key, OSSL_PKEY_PARAM_GROUP_NAME, name, sizeof(name), &length) != 1)
-        return false;
-    for (size_t i = 0; i < ARRAY_COUNT(usable); i++) {
-        if (strcmp(name, usable[i]) == 0)
-            return true;
-    }
-    return false;
-}
-
-static bool odd_exponent(EVP_PKEY *key)
-{
-    BIGNUM *exponent = NULL;
-    bool good = EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &exponent) == 1 && BN_is_odd(exponent) &&
-                !BN_is_one(exponent);
-
-    BN_free(exponent);
-    return good;
-}
-
-enum q_err certs_key_check(EVP_PKEY *key, struct q_failure *why)
-{
-    int bits = EVP_PKEY_get_bits(key);
-
-    if (EVP_PKEY_is_a(key, "RSA")) {
-        if (bits < RSA_BITS_MIN || bits > RSA_BITS_MAX)
-            return q_fail(why, Q_ERR_INVALID,
-                          "The key has %d bits; RSA keys of %d to %d bits are accepted. Make a new request.",
-                          bits, RSA_BITS_MIN, RSA_BITS_MAX);
-        if (!odd_exponent(key))
-            return q_fail(why, Q_ERR_INVALID,
-                          "The exponent of the RSA key is not valid. Make a new request.");
-        return Q_OK;
-    }
-    if (EVP_PKEY_is_a(key, "EC") && usable_curve(key))
-        return Q_OK;
-    return q_fail(
-        why, Q_ERR_INVALID,
-        "This kind of key cannot be used here: make an RSA key of 2048 bits or more, or one on the named "
-        "curve P-256, P-384 or P-521.");
-}
+/* OpenSSL then signs with SHA-256, except with ML-DSA, which takes no digest. */
+#define DEFAULT_DIGEST NULL
 
 /* --- Requests -------------------------------------------------------------------------------------- */
 
@@ -116,7 +53,7 @@ enum q_err certs_request_new(EVP_PKEY *key, const char *common_name, const char 
     X509_NAME_free(subject);
     *out = NULL;
     if (!is_named || X509_REQ_set_version(request, X509_REQ_VERSION_1) != 1 ||
-        X509_REQ_set_pubkey(request, key) != 1 || X509_REQ_sign(request, key, EVP_sha256()) == 0) {
+        X509_REQ_set_pubkey(request, key) != 1 || X509_REQ_sign(request, key, DEFAULT_DIGEST) == 0) {
         X509_REQ_free(request);
         return certs_fail_openssl(why, "Cannot create a request");
     }
@@ -131,7 +68,8 @@ enum q_err certs_request_key(X509_REQ *request, EVP_PKEY **out, struct q_failure
 
     *out = NULL;
     if (key == NULL)
-        return certs_fail_openssl(why, "The public key of the request cannot be read");
+        return certs_fail_openssl(why, "The public key of the request is damaged, or of a type that this "
+                                       "host's OpenSSL lacks (ML-DSA needs 3.5)");
     err = certs_key_check(key, why);
     if (err == Q_OK && X509_REQ_verify(request, key) != 1) {
         ERR_clear_error();
@@ -356,7 +294,7 @@ static enum q_err make(struct making *m)
     err = add_extensions(m);
     if (err != Q_OK)
         return err;
-    if (X509_sign(m->cert, m->signer->key, EVP_sha256()) == 0)
+    if (X509_sign(m->cert, m->signer->key, DEFAULT_DIGEST) == 0)
         return certs_fail_openssl(m->why, "Cannot sign the certificate");
     return Q_OK;
 }

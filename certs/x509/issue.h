@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Creates keys, requests and certificates with OpenSSL. A certificate gets the extensions from
+ * Creates requests and certificates with OpenSSL. A certificate gets the extensions from
  * certs/logic/profile.h and the common name that the caller gives. Only the public key is taken from a
  * request. The caller frees the returned objects. No I/O.
  */
@@ -14,6 +14,7 @@
 
 #include "certs/failure.h"
 #include "certs/logic/profile.h"
+#include "certs/x509/key.h"
 #include "common/base/cluster_identity.h"
 
 /* The contents of a new certificate. */
@@ -44,19 +45,6 @@ struct certs_signer {
     X509 *cert;
     EVP_PKEY *key;
 };
-
-/*
- * Generates a new private key. The arbiter signs in every handshake, so its key is on the curve P-256, which
- * signs thirty times as fast as RSA. The arbiter only verifies the signatures of CAs and clients, and RSA
- * verifies faster. So they get RSA keys of 2048 bits, which take 0.1 s to generate.
- */
-enum q_err certs_key_new(enum certs_kind kind, EVP_PKEY **out, struct q_failure *why);
-
-/*
- * Checks that a public key is RSA of 2048 to 8192 bits, or P-256, P-384 or P-521. Q_ERR_INVALID: it is too
- * weak, or of a kind that NSS or TLS 1.2 cannot use.
- */
-enum q_err certs_key_check(EVP_PKEY *key, struct q_failure *why);
 
 /*
  * Creates a PKCS #10 request, signed with `key`. Its subject has CN=common_name, unless that is empty, and

@@ -6,4 +6,5 @@ libcerts_a_SOURCES += \
 	certs/x509/decode.c \
 	certs/x509/encode.c \
 	certs/x509/identity.c \
-	certs/x509/issue.c
+	certs/x509/issue.c \
+	certs/x509/key.c

@@ -32,6 +32,8 @@ const char *q_err_text(enum q_err err)
         return "closed";
     case Q_ERR_EXPIRED:
         return "expired";
+    case Q_ERR_UNTRUSTED:
+        return "not trusted";
     }
     return "unknown error";
 }

@@ -24,7 +24,8 @@ enum q_err {
     Q_ERR_BUSY = -7,      /* held by somebody else */
     Q_ERR_AGAIN = -8,     /* would block; wait for readiness */
     Q_ERR_CLOSED = -9,    /* the other side has disconnected */
-    Q_ERR_EXPIRED = -10   /* outside its validity period */
+    Q_ERR_EXPIRED = -10,  /* outside its validity period */
+    Q_ERR_UNTRUSTED = -11 /* a CA is installed, but is not marked as trusted */
 };
 
 /* Returns a short lower-case text for a value of enum q_err; never NULL. */

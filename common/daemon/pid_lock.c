@@ -132,7 +132,7 @@ enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failu
     return Q_OK;
 }
 
-bool pid_lock_is_held(const char *path)
+pid_t pid_lock_holder(const char *path)
 {
     struct flock request = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -140,7 +140,14 @@ bool pid_lock_is_held(const char *path)
 
     if (fd >= 0)
         close(fd);
-    return is_held;
+    if (!is_held)
+        return -1;
+    return request.l_pid > 0 ? request.l_pid : 0;
+}
+
+bool pid_lock_is_held(const char *path)
+{
+    return pid_lock_holder(path) >= 0;
 }
 
 void pid_lock_remove(struct pid_lock *lock, struct pid_lock_trace *directory)

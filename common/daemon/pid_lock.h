@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "common/base/err.h"
 
@@ -44,6 +45,9 @@ enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failu
  * call this: closing the file would release its lock.
  */
 bool pid_lock_is_held(const char *path);
+
+/* Like pid_lock_is_held(), but returns the holder: -1 for none, and 0 if it is in another PID namespace. */
+pid_t pid_lock_holder(const char *path);
 
 /* Removes the file without releasing the lock. *directory receives the directory's state afterwards. */
 void pid_lock_remove(struct pid_lock *lock, struct pid_lock_trace *directory);

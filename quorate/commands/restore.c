@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "certs/enrol/invitations.h"
+#include "certs/store/capacity.h"
+#include "certs/store/daemon_options.h"
 #include "certs/x509/chain.h"
 #include "common/base/array.h"
 #include "common/base/shell_word.h"
@@ -118,7 +120,7 @@ static enum q_err check_host(struct restore *restore, struct q_failure *why)
         err = areas_lock(why);
     if (err != Q_OK)
         return err;
-    restore->is_present_whole = backup_take(&restore->present, NULL) == Q_OK;
+    restore->is_present_whole = backup_take(&restore->present, NULL, NULL) == Q_OK;
     restore->has_unread_revocations = !swap_read_revocations(restore->present.form, &restore->revoked);
     restore->has_unit = is_system && unit_exists(UNIT);
     restore->was_active = restore->has_unit && unit_is_active(UNIT);
@@ -144,6 +146,7 @@ static enum q_err show_plan(const struct restore *restore, bool *is_risky, struc
                                 .has_newer_records = has_other_files(present, wanted),
                                 .has_expired = has_expired(wanted),
                                 .has_unread_revocations = restore->has_unread_revocations,
+                                .left_out = present->left_out,
                                 .revoked_now = &restore->revoked,
                                 .revoked_then = &wanted->revoked,
                                 .options_now = present->options,
@@ -194,11 +197,16 @@ static enum q_err check(struct restore *restore, const char *file, bool *is_risk
 
 /*
  * Chooses between NSS and PEM. pcs and pvecm need NSS, so an installed arbiter gets PEM only if the
- * administrator has chosen PEM on this host, or on the host that the backup comes from.
+ * administrator has chosen PEM on this host, or on the host that the backup comes from, or if NSS cannot hold
+ * the keys.
  */
 static enum certs_form choose_form(const struct restore *restore)
 {
-    if (arbiter_data_dir() != NULL || json_is_true(json_object_get(restore->wanted.json, "wants_pem")))
+    const struct backup *wanted = &restore->wanted;
+
+    if (certs_form_check(CERTS_NSS, &wanted->server, NULL) != Q_OK)
+        return CERTS_PEM;
+    if (arbiter_data_dir() != NULL || json_is_true(json_object_get(wanted->json, "wants_pem")))
         return CERTS_PEM;
     return restore->present.form;
 }
@@ -215,6 +223,13 @@ static enum q_err stage(struct restore *restore, struct q_failure *why)
     swap->kept = &restore->revoked;
     swap->form = choose_form(restore);
     swap->has_options = strcmp(restore->present.options, restore->wanted.options) != 0;
+    /*
+     * If the file of options stays, so does a setting that the arbiter has from elsewhere, such as its unit.
+     */
+    if (swap->has_options)
+        nicknames_read_options(&swap->nicknames, restore->wanted.options);
+    else
+        daemon_options_nicknames(&swap->nicknames);
     strftime(date, sizeof(date), "%Y%m%d-%H%M%S", gmtime(&(time_t){now_ms / 1000}));
     snprintf(swap->old_name, sizeof(swap->old_name), "before-restore-%s.%03d", date, (int)(now_ms % 1000));
     if (err == Q_OK)
@@ -239,10 +254,11 @@ static enum q_err commit(struct restore *restore, struct q_failure *why)
 
 /* ---- verify ---- */
 
-static enum q_err verify_files(const struct backup *wanted, struct q_failure *why)
+static enum q_err verify_files(const struct swap *swap, struct q_failure *why)
 {
+    const struct backup *wanted = swap->backup;
     struct backup found = {0};
-    enum q_err err = backup_take(&found, why);
+    enum q_err err = backup_take(&found, &swap->nicknames, why);
 
     if (err == Q_OK && (!certs_same(found.server.cert, wanted->server.cert) ||
                         certs_count_on_list(wanted->server.ca_certs, found.server.ca_certs) !=
@@ -279,7 +295,7 @@ static bool wait_for_arbiter(void)
 
 static enum q_err verify(struct restore *restore, struct q_failure *why)
 {
-    enum q_err err = verify_files(&restore->wanted, why);
+    enum q_err err = verify_files(&restore->swap, why);
 
     if (err != Q_OK || !restore->has_unit)
         return err;
@@ -341,7 +357,10 @@ static enum q_err carry_out(struct restore *restore, struct q_failure *why)
     if (stage(restore, &cause) != Q_OK || commit(restore, &cause) != Q_OK || verify(restore, &cause) != Q_OK)
         return undo(restore, cause.text, why);
     swap_finish(&restore->swap, restore->saved != NULL ? &restore->present : NULL);
-    if (restore->saved != NULL)
+    if (restore->saved != NULL && restore->present.left_out[0] != '\0')
+        printf("%s has the previous state, except for %s. Only the replaced files have all keys.\n",
+               restore->saved, restore->present.left_out);
+    else if (restore->saved != NULL)
         printf("To go back, restore %s.\n", shell_word(restore->saved).text);
     puts("Notification targets are not in the backup. Check them with quorate notify.");
     puts(restore->has_unit

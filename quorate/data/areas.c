@@ -8,8 +8,10 @@
 #include "common/os/kept_text.h"
 
 #define STORE_RECORDS "@(" CERTS_REVOKED "|" CERTS_UPSTREAM_COUNT "|cluster-*.crt|cluster-*.pem)"
-#define PEM_FILES "@(" CERTS_PEM_CA "|" CERTS_PEM_CA_KEY "|" CERTS_PEM_SERVER ")"
-#define NSS_FILES "@(cert[89].db|key[34].db|secmod.db|pkcs11.txt|pwdfile.txt|" CERTS_EXPORTED_CA ")"
+#define NAMED_CAS CERTS_EXPORTED_NAMED_CA("*")
+#define PEM_FILES "@(" CERTS_PEM_CA "|" CERTS_PEM_CA_KEY "|" CERTS_PEM_SERVER "|" NAMED_CAS ")"
+#define NSS_FILES                                                                                            \
+    "@(cert[89].db|key[34].db|secmod.db|pkcs11.txt|pwdfile.txt|" CERTS_EXPORTED_CA "|" NAMED_CAS ")"
 #define ISSUED "+([0-9]).crt"
 
 /*

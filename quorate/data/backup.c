@@ -23,6 +23,8 @@
 
 #define FORMAT_KEY "quorate_backup"
 #define FORMAT_VERSION 1
+/* A member in which a child process reports backup.left_out. It never reaches a file. */
+#define LEFT_OUT_KEY "left_out"
 #define READ_SIZE 65536
 
 void backup_fini(struct backup *backup)
@@ -227,9 +229,12 @@ static enum q_err take_records(struct backup *backup, enum certs_form form, stru
     return err == Q_OK ? decode_records(backup, why) : err;
 }
 
-static enum q_err encode_keys(const struct certs_identity *own, const EVP_PKEY *key, struct q_buf *out,
-                              struct q_failure *why)
+static enum q_err encode_keys(const struct certs_ca *ca, struct q_buf *out, struct q_failure *why)
 {
+    const struct certs_identity *own = certs_ca_identity(ca);
+    const EVP_PKEY *key = certs_ca_key(ca);
+    char left_out[CERTS_MORE_SIZE];
+    json_t *keys;
     struct q_buf trusted = {0}, ca_key = {0}, server = {0};
     enum q_err err;
 
@@ -244,29 +249,48 @@ static enum q_err encode_keys(const struct certs_identity *own, const EVP_PKEY *
         err = certs_encode_pem_list(own->intermediates, &server, why);
     if (err == Q_OK)
         err = certs_encode_pem_key(own->key, &server, why);
-    q_json_write(json_pack("{s:s%, s:s%, s:s%}", "trusted", q_buf_bytes(&trusted), trusted.size, "ca_key",
-                           q_buf_bytes(&ca_key), ca_key.size, "server", q_buf_bytes(&server), server.size),
-                 0, out);
+    keys = json_pack("{s:s%, s:s%, s:s%}", "trusted", q_buf_bytes(&trusted), trusted.size, "ca_key",
+                     q_buf_bytes(&ca_key), ca_key.size, "server", q_buf_bytes(&server), server.size);
+    if (certs_ca_has_more(ca, left_out))
+        q_json_set_text(&keys, LEFT_OUT_KEY, left_out);
+    q_json_write(keys, 0, out);
     q_buf_fini(&trusted);
     certs_buf_clean(&ca_key);
     certs_buf_clean(&server);
     return err;
 }
 
-static enum q_err read_keys(const void *place, struct q_buf *out, struct q_failure *why)
+struct key_source {
+    struct certs_place place;
+    const struct nicknames *nicknames;
+};
+
+static enum q_err read_keys(const void *context, struct q_buf *out, struct q_failure *why)
 {
+    const struct key_source *source = context;
     struct certs_ca *ca;
-    enum q_err err = certs_ca_open(place, CERTS_READ, &ca, why);
+    enum q_err err = certs_ca_open_as(&source->place, source->nicknames, CERTS_READ, &ca, why);
 
     if (err == Q_ERR_NOT_FOUND)
         return q_fail(why, err, "There is no arbiter's CA in %s.", arbiter_path(ARBITER_PATH_CERTIFICATES));
     if (err == Q_OK)
-        err = encode_keys(certs_ca_identity(ca), certs_ca_key(ca), out, why);
+        err = certs_ca_check_own(ca, why);
+    if (err == Q_OK)
+        err = certs_ca_check_trust(ca, why);
+    if (err == Q_OK)
+        err = encode_keys(ca, out, why);
     certs_ca_close(ca);
     return err;
 }
 
-enum q_err backup_take(struct backup *backup, struct q_failure *why)
+/* Moves a child's report of what is left out from its answer into the backup. */
+static void take_left_out(struct backup *backup, json_t *answer)
+{
+    snprintf(backup->left_out, sizeof(backup->left_out), "%s", q_json_string(answer, LEFT_OUT_KEY));
+    json_object_del(answer, LEFT_OUT_KEY);
+}
+
+enum q_err backup_take(struct backup *backup, const struct nicknames *nicknames, struct q_failure *why)
 {
     struct certs_place place;
     struct q_buf keys = {0};
@@ -282,9 +306,10 @@ enum q_err backup_take(struct backup *backup, struct q_failure *why)
     backup->form = place.form;
     err = take_records(backup, place.form, why);
     if (err == Q_OK)
-        err = child_call(read_keys, &place, &keys, why);
+        err = child_call(read_keys, &(struct key_source){place, nicknames}, &keys, why);
     if (err == Q_OK) {
         json_object_set_new(backup->json, "keys", parse(&keys));
+        take_left_out(backup, json_object_get(backup->json, "keys"));
         err = decode_keys(backup, why);
     }
     certs_buf_clean(&keys);
@@ -426,14 +451,34 @@ static enum q_err take_as_owner(const void *context, struct q_buf *out, struct q
     if (err == Q_OK)
         err = areas_lock(why);
     if (err == Q_OK)
-        err = backup_take(&backup, why);
+        err = backup_take(&backup, NULL, why);
     /* This error overrides an earlier one, because such options may be the reason why no CA was found. */
     if (backup_check_options(&backup, why) != Q_OK)
         err = Q_ERR_INVALID;
     if (err == Q_OK)
+        q_json_set_text(&backup.json, LEFT_OUT_KEY, backup.left_out);
+    if (err == Q_OK)
         q_json_write(json_incref(backup.json), 0, out);
     backup_fini(&backup);
     return err;
+}
+
+/* Says what a backup that has been written holds. `file` is NULL for standard output. */
+static enum q_err report(const struct backup *backup, const char *file, struct q_failure *why)
+{
+    if (backup->left_out[0] != '\0')
+        return q_fail(
+            why, Q_ERR_LIMIT,
+            "The backup was written, but it lacks %s. It has room for only one CA's key and one "
+            "server certificate. To save the others, also copy the directory %s. Keep both secret, on "
+            "another machine.",
+            backup->left_out, CERTS_ARBITER_NSS);
+    if (backup->ca_key == NULL)
+        fputs("The CA's private key is not on this arbiter, so it is not in the backup.\n", stderr);
+    if (file != NULL)
+        printf("%s has the arbiter's keys, certificates and settings. Keep it secret, on another machine.\n",
+               file);
+    return Q_OK;
 }
 
 enum q_err backup_run(const char *file, struct q_failure *why)
@@ -446,17 +491,17 @@ enum q_err backup_run(const char *file, struct q_failure *why)
 
     if (err == Q_OK) {
         backup.json = parse(&text);
+        take_left_out(&backup, backup.json);
         err = decode(&backup, &reason);
     }
     if (err == Q_OK)
         err = is_stdout ? write_to(&backup, stdout, "the backup", &reason)
                         : backup_save(&backup, file, &reason);
-    if (err == Q_OK && backup.ca_key == NULL)
-        fputs("The CA's private key is not on this arbiter, so it is not in the backup.\n", stderr);
-    if (err == Q_OK && !is_stdout)
-        printf("%s has the arbiter's keys, certificates and settings. Keep it secret, on another machine.\n",
-               file);
+    if (err == Q_OK)
+        err = report(&backup, is_stdout ? NULL : file, why);
+    else
+        (void)q_fail(why, err, "No backup was made. %s", reason.text);
     certs_buf_clean(&text);
     backup_fini(&backup);
-    return err == Q_OK ? Q_OK : q_fail(why, err, "No backup was made. %s", reason.text);
+    return err;
 }

@@ -18,6 +18,7 @@
 #include <jansson.h>
 
 #include "certs/logic/revocations.h"
+#include "certs/store/ca.h"
 #include "quorate/data/areas.h"
 #include "quorate/logic/setup/restore_plan.h"
 
@@ -26,6 +27,8 @@ struct backup {
     json_t *json;
     /* Whether the store that backup_take() has read is NSS or PEM. */
     enum certs_form form;
+    /* The keys in that store which the backup has no room for, in words. Empty if it has them all. */
+    char left_out[CERTS_MORE_SIZE];
     /* The remaining fields are decoded from `json`. */
     char options[RESTORE_OPTIONS_SIZE];
     struct revocations revoked;
@@ -37,9 +40,9 @@ void backup_fini(struct backup *backup);
 
 /*
  * Reads the files of this host's arbiter into `backup`. Call areas_lock() first. If the keys are missing or
- * damaged, this fails, but the options and files have been read.
+ * damaged, this fails, but the options and files have been read. `nicknames` are as for certs_ca_open_as().
  */
-enum q_err backup_take(struct backup *backup, struct q_failure *why);
+enum q_err backup_take(struct backup *backup, const struct nicknames *nicknames, struct q_failure *why);
 
 /* Reads a file, or standard input for "-", and checks that an arbiter could work with its contents. */
 enum q_err backup_load(const char *file, struct backup *backup, struct q_failure *why);
@@ -64,7 +67,10 @@ enum q_err backup_add_revocations(struct backup *backup, const struct revocation
  */
 enum q_err backup_check_options(const struct backup *backup, struct q_failure *why);
 
-/* Writes a backup, for `quorate backup`. The file "-" is standard output. */
+/*
+ * Writes a backup, for `quorate backup`. The file "-" is standard output. If the store has keys that a backup
+ * has no room for, this writes the rest, and then fails with Q_ERR_LIMIT.
+ */
 enum q_err backup_run(const char *file, struct q_failure *why);
 
 #endif

@@ -392,7 +392,7 @@ static enum q_err stage_keys(const void *context, struct q_buf *out, struct q_fa
      */
     if (swap->form == CERTS_NSS && store_form_nss.prepare(CERTS_ARBITER_NSS, CERTS_CREATE, why) != Q_OK)
         return Q_ERR_ACCESS;
-    return certs_ca_restore(&place, &swap->backup->server, swap->backup->ca_key, why);
+    return certs_ca_restore(&place, &swap->nicknames, &swap->backup->server, swap->backup->ca_key, why);
 }
 
 /*

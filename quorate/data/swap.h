@@ -25,13 +25,15 @@
 
 struct swap_step;
 
-/* The caller sets the first five fields, and zeroes the rest. */
+/* The caller sets the fields up to old_name, and zeroes the rest. */
 struct swap {
     const struct backup *backup;
     /* The host's revocations that the caller has added to the backup. */
     const struct revocations *kept;
     enum certs_form form; /* whether the new store is NSS or PEM */
     bool has_options;     /* the options file is replaced too */
+    /* The nicknames by which the restored arbiter will look for its certificate. */
+    struct nicknames nicknames;
     /* The name of the subdirectories that receive the old files. It must not be in use yet. */
     char old_name[64];
 

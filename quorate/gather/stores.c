@@ -86,9 +86,12 @@ static enum q_err examine_arbiter(const struct certs_ca *ca, const struct questi
         return err;
     if (unreadable > 0)
         return q_fail(why, Q_ERR_INVALID, "%zu of the issued certificates cannot be read.", unreadable);
-    if (certs_ca_identity(ca)->cert == NULL)
-        return q_fail(why, Q_ERR_INVALID,
-                      "The arbiter has no certificate of its own; corosync-qnetd-certutil -i creates one.");
+    if (certs_ca_check_own(ca, why) != Q_OK) {
+        contents->is_repairable = certs_ca_other_server(ca, 0) != NULL;
+        return Q_ERR_INVALID;
+    }
+    if (certs_ca_check_trust(ca, why) != Q_OK)
+        return Q_ERR_UNTRUSTED;
     return check_chain(certs_ca_identity(ca), TLS_ROLE_SERVER, contents, why);
 }
 
@@ -120,6 +123,7 @@ static enum q_err answer(const void *context, struct q_buf *out, struct q_failur
     err = (question->cluster != NULL ? read_node : read_arbiter)(question, &contents, why);
     if (err != Q_OK && err != Q_ERR_EXPIRED) /* expiry is reported from the dates instead */
         SAY(contents.problem, "%s", why->text);
+    contents.is_repairable |= err == Q_ERR_UNTRUSTED;
     q_buf_append(out, &contents, sizeof(contents));
     return Q_OK;
 }

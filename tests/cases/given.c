@@ -147,7 +147,7 @@ static const struct field fields[] = {
     FACT(examination.timed_out), FACT(examination.arbiter_interface),
     FACT(examination.arbiter_access.lacks_user), FACT(examination.arbiter_access.unreadable),
     STORE(exposed), STORE(contents.problem), STORE(contents.not_after), STORE(contents.ca_not_after),
-    STORE(contents.is_in_rollover), STORE(contents.is_unsuitable),
+    STORE(contents.is_in_rollover), STORE(contents.is_unsuitable), STORE(contents.is_repairable),
     FACT(examination.tested.failures), FACT(examination.tested.ahead_s),
     FACT(examination.tested.guest.host), FACT(examination.tested.guest.name),
 

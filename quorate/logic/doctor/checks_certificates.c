@@ -10,12 +10,28 @@
 
 #define CLOCK_OFFSET_MAX_S 60
 
+/* Gives the store's own advice. A command at its end is marked as such, so that it stays in one piece. */
+static void say_repair(const struct store_contents *contents, struct finding *f)
+{
+    static const char lead[] = ", run: ";
+    const char *text = contents->problem, *end = strstr(text, lead);
+
+    if (end == NULL)
+        remedy_add(f, "%s", text);
+    else
+        remedy_add(f, "%.*s, run `%s`.", (int)(end - text), text, end + strlen(lead));
+}
+
 bool check_node_store(const struct facts *facts, struct finding *f)
 {
     if (facts->examination.node_store.contents.problem[0] == '\0' || !facts_device_is_configured(facts))
         return false;
     SAY(f->subject.name, "%s", facts->examination.node_store.directory);
     SAY(f->what, "This node has no usable certificate in %s.", facts->examination.node_store.directory);
+    if (facts->examination.node_store.contents.is_repairable) {
+        say_repair(&facts->examination.node_store.contents, f);
+        return true;
+    }
     SAY(f->evidence, "%s", facts->examination.node_store.contents.problem);
     say_how_to_enrol(facts, f);
     return true;
@@ -28,6 +44,12 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
     if (store->contents.problem[0] == '\0')
         return false;
     SAY(f->subject.name, "%s", store->directory);
+    if (store->contents.is_repairable) {
+        SAY(f->what, "The arbiter's certificates are in %s, but it cannot use them as they are.",
+            store->directory);
+        say_repair(&store->contents, f);
+        return true;
+    }
     SAY(f->evidence, "%s", store->contents.problem);
     if (store->contents.is_unsuitable) {
         SAY(f->what, "The arbiter's certificates in %s do not meet Quorate's requirements.",

@@ -299,6 +299,8 @@ struct store_contents {
     bool is_in_rollover;
     /* The problem is that the certificates, although intact, are of a kind that is not accepted. */
     bool is_unsuitable;
+    /* Nothing is lost, but a CA lacks its trust or a nickname is wrong. `problem` then says what to do. */
+    bool is_repairable;
 };
 
 /* The certificate store of this node, or of the arbiter on this host. */

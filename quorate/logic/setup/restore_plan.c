@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "certs/logic/nicknames.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/words.h"
 
@@ -52,6 +53,24 @@ static void put_revocations(const struct restore_plan *plan, struct q_buf *out)
             "invite it again.");
 }
 
+/* These are no warnings, because a store with several keys must not stand in the way of a restore. */
+static void put_missing_keys(const struct restore_plan *plan, struct q_buf *out)
+{
+    struct nicknames named = {0};
+
+    nicknames_read_options(&named, plan->options_then);
+    if (plan->left_out != NULL && plan->left_out[0] != '\0')
+        say(out, "",
+            "A backup holds one CA's key and one server certificate. This host also has %s, which will be "
+            "moved "
+            "aside with the replaced files.",
+            plan->left_out);
+    if (named.count > 1)
+        say(out, "",
+            "The backup's options name several server certificates, but it holds only one. Nodes that trust "
+            "only the CA of another will get no vote.");
+}
+
 static void put_notes(const struct restore_plan *plan, struct q_buf *out)
 {
     if (plan->has_data_dir && plan->options_then[0] != '\0')
@@ -66,6 +85,7 @@ static void put_notes(const struct restore_plan *plan, struct q_buf *out)
         say(out, "",
             "Certificates that are newer than the backup stay valid, but will not be listed. Newer "
             "codes will not work.");
+    put_missing_keys(plan, out);
     if (restore_keeps_revocations(plan->ca))
         put_revocations(plan, out);
     if (plan->has_unit)

@@ -27,6 +27,8 @@ struct restore_plan {
     bool has_newer_records; /* the host has certificates, invitations or clusters that the backup lacks */
     bool has_expired;       /* the backup's certificate or its CA has expired */
     bool has_unread_revocations; /* the host's list is damaged, or cannot be read */
+    /* The host's keys that no backup has room for, in words; may be NULL or empty. */
+    const char *left_out;
     const struct revocations *revoked_now, *revoked_then;
     const char *options_now, *options_then;
 };

@@ -9,6 +9,7 @@ certs_tests = \
 	tests/unit/certs/test_certs_store \
 	tests/unit/certs/test_enrollee \
 	tests/unit/certs/test_enrol \
+	tests/unit/certs/test_key_options \
 	tests/unit/certs/test_revocations
 UNIT_TESTS += $(certs_tests)
 certs_test_libs = libunit.a $(CERTS_LIBS)

@@ -46,8 +46,8 @@ static int set_up(void **state)
         .kind = CERTS_KIND_CA, .common_name = CERTS_CA_NAME, .serial = 101, .now = NOW};
     struct certs_signer self;
 
-    assert_int_equal(certs_key_new(CERTS_KIND_CA, &w.ca_key, &why), Q_OK);
-    assert_int_equal(certs_key_new(CERTS_KIND_CLIENT, &w.key, &why), Q_OK);
+    assert_int_equal(certs_key_new(CERTS_KIND_CA, NULL, NULL, &w.ca_key, &why), Q_OK);
+    assert_int_equal(certs_key_new(CERTS_KIND_CLIENT, NULL, NULL, &w.key, &why), Q_OK);
     order.public_key = w.ca_key;
     self = (struct certs_signer){.key = w.ca_key};
     assert_int_equal(certs_issue(&order, &self, &w.ca, &why), Q_OK);

@@ -320,7 +320,7 @@ TEST_NSS_AND_PEM(node_installs_a_signed_certificate_only_if_it_has_the_matching_
 
     assert_int_equal(create(w), Q_OK);
     create_node(w);
-    assert_int_equal(certs_key_new(CERTS_KIND_CLIENT, &keys[1], &why), Q_OK);
+    assert_int_equal(certs_key_new(CERTS_KIND_CLIENT, NULL, NULL, &keys[1], &why), Q_OK);
     for (int i = 0; i < 2; i++) {
         X509 *cert = certificate_for(w, "alpha", keys[i]);
 

@@ -81,7 +81,7 @@ def test_certs_bare_ca__works_without_extensions_with_either_arbiter(lab):
 
 
 def test_certs_renewal_replaces_rsa(lab):
-    """--renew replaces the upstream tool's RSA key with one on P-256, which the upstream device accepts."""
+    """--renew -k ec replaces the upstream tool's RSA key with one on P-256, which the upstream device accepts."""
     hands = Hands(lab, device="upstream")
     hands.upstream_flow("upstream", "ours")
 
@@ -89,7 +89,7 @@ def test_certs_renewal_replaces_rsa(lab):
         return run(hands.arbiter.host, "/usr/bin/certutil", "-L", "-d", ARBITER_DB, "-n", "QNetd Cert").out
 
     assert "RSA Public Key" in certificate(), "the upstream tool should make an RSA key"
-    hands.qnetd("ours", "--renew")
+    hands.qnetd("ours", "--renew", "-k", "ec")
     renewed = certificate()
     assert "prime256v1" in renewed and "RSA Public Key" not in renewed, f"the renewed certificate: {renewed}"
     hands.start()
