@@ -193,21 +193,34 @@ enum q_err revocations_decode(const uint8_t *bytes, size_t size, struct revocati
     return err;
 }
 
-enum q_err revocations_salvage(const char *text, struct revocations *revocations)
+static enum q_err salvage_line(const char *text, size_t length, struct revocations *revocations)
+{
+    char line[LINE_SIZE];
+    struct revocation one;
+
+    if (length >= LINE_SIZE - 1)
+        return Q_OK;
+    snprintf(line, sizeof(line), "%.*s", (int)length, text);
+    memcpy(line + strlen(one_line_trim(line)), "\n", sizeof("\n"));
+    return read_line(line, &one) ? revocations_add(revocations, &one) : Q_OK;
+}
+
+enum q_err revocations_salvage(const uint8_t *bytes, size_t size, struct revocations *revocations)
 {
     enum q_err err = Q_OK;
+    size_t start = 0;
 
-    /* A last line without its end is skipped. It may have been cut, and would then name another cluster. */
-    for (const char *end; err == Q_OK && (end = strpbrk(text, "\r\n")) != NULL; text = end + 1) {
-        char line[LINE_SIZE];
-        struct revocation one;
+    /*
+     * A line counts only if its end is there. One that the end of the file or a zeroed sector has cut would
+     * name another cluster. After such a sector, a whole line may begin at once.
+     */
+    for (size_t at = 0; at < size && err == Q_OK; at++) {
+        bool ends_line = bytes[at] == '\n' || bytes[at] == '\r';
 
-        if (end - text >= LINE_SIZE - 1)
-            continue;
-        snprintf(line, sizeof(line), "%.*s", (int)(end - text), text);
-        memcpy(line + strlen(one_line_trim(line)), "\n", sizeof("\n"));
-        if (read_line(line, &one))
-            err = revocations_add(revocations, &one);
+        if (ends_line)
+            err = salvage_line((const char *)bytes + start, at - start, revocations);
+        if (ends_line || bytes[at] == '\0')
+            start = at + 1;
     }
     return err;
 }

@@ -80,9 +80,9 @@ void revocations_encode(const struct revocations *revocations, struct q_buf *out
 enum q_err revocations_decode(const uint8_t *bytes, size_t size, struct revocations *out);
 
 /*
- * Adds the entries that can still be read in a damaged list, whatever its line ends and stray blanks. Fails
- * like revocations_add().
+ * Adds the entries that can still be read in a damaged list, whatever its line ends, stray blanks and
+ * zeroed parts. Fails like revocations_add().
  */
-enum q_err revocations_salvage(const char *text, struct revocations *revocations);
+enum q_err revocations_salvage(const uint8_t *bytes, size_t size, struct revocations *revocations);
 
 #endif

@@ -83,7 +83,7 @@ static enum q_err add_revocations(const struct certs_directory *directory, const
     if (err == Q_OK)
         err = revocations_merge(list, &more);
     else if (text.size > 0)
-        (void)revocations_salvage(kept_text("%.*s", (int)text.size, (const char *)q_buf_bytes(&text)), list);
+        (void)revocations_salvage(q_buf_bytes(&text), text.size, list);
     revocations_fini(&more);
     q_buf_fini(&text);
     return err;

@@ -334,6 +334,24 @@ def test_restore_keeps_every_revocation_that_it_can_read(name, change, revoked):
     assert layout.revoked() == revoked
 
 
+@pytest.mark.ci
+@pytest.mark.parametrize("first", ["quorate", "uster020x", "x\n"], ids=["head", "name", "end_of_name"])
+@sandboxed
+def test_restore_keeps_the_revocations_around_a_zeroed_sector(first):
+    """The zeros begin at `first`, and end just before a line. A name that they cut short must not count."""
+    layout = Layout("pem").install()
+    layout.quorate("backup", BACKUP)
+    lines = [f"until 1700000000000 * /cluster{number:03}x\n" for number in range(100)]
+    text = "quorate-revocations 3\n" + "".join(lines) + "end\n"
+    start = text.index(first)
+    end = text.index("until", start + 512)
+    damaged = text[:start] + "\0" * (end - start) + text[end:]
+    (layout.store / "revoked").write_text(damaged)
+    assert "damaged" in layout.restore("--replace", "--yes")
+    intact = [line.split("/")[1].strip() for line in lines if line in damaged]
+    assert len(intact) > 80 and layout.revoked() == intact
+
+
 @sandboxed
 def test_restore_that_is_undone_keeps_revocations_and_agreements():
     OPTIONS.write_text('COROSYNC_QNETD_OPTIONS="--no-such-option"\n')
