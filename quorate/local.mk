@@ -110,6 +110,7 @@ quorate_anywhere = \
 	quorate/data/areas.c \
 	quorate/data/backup.c \
 	quorate/data/data.c \
+	quorate/data/lineage.c \
 	quorate/data/swap.c \
 	quorate/gather/arbiter.c \
 	quorate/gather/boot.c \

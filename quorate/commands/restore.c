@@ -25,6 +25,7 @@
 #include "quorate/commands/setup.h"
 #include "quorate/commands/unit.h"
 #include "quorate/data/data.h"
+#include "quorate/data/lineage.h"
 #include "quorate/data/swap.h"
 #include "quorate/gather/gather.h"
 
@@ -37,6 +38,7 @@ struct restore {
     struct backup wanted, present;
     /* The present state was read completely. This is false if the arbiter's files are missing or damaged. */
     bool is_present_whole;
+    enum restore_ca ca;
     /* This host's revocations. After the check, only those remain that the restore keeps. */
     struct revocations revoked;
     bool has_unread_revocations;
@@ -56,6 +58,8 @@ static enum restore_ca compare_cas(const struct restore *restore)
 
     if (trusted == NULL)
         return RESTORE_CA_UNKNOWN;
+    if (kept == 0 && lineage_compare(&restore->wanted, area_of_store(restore->present.form)) == LINEAGE_SAME)
+        return RESTORE_CA_REPLACED;
     if (kept == 0)
         return RESTORE_CA_OTHER;
     as_nodes_see_it.ca_certs = trusted;
@@ -99,7 +103,7 @@ static enum q_err check_may_replace(const struct restore *restore, struct q_fail
 {
     enum q_err err;
 
-    if (restore->options->replace || (swap_was_interrupted() && compare_cas(restore) != RESTORE_CA_OTHER))
+    if (restore->options->replace || (swap_was_interrupted() && !restore_changes_ca(restore->ca)))
         return Q_OK;
     err = area_visit(CERTS_ARBITER_NSS, area_get(AREA_NSS)->converted, refuse_to_replace, NULL, why);
     if (err == Q_OK)
@@ -121,6 +125,7 @@ static enum q_err check_host(struct restore *restore, struct q_failure *why)
     if (err != Q_OK)
         return err;
     restore->is_present_whole = backup_take(&restore->present, NULL, NULL) == Q_OK;
+    restore->ca = compare_cas(restore);
     restore->has_unread_revocations = !swap_read_revocations(restore->present.form, &restore->revoked);
     restore->has_unit = is_system && unit_exists(UNIT);
     restore->was_active = restore->has_unit && unit_is_active(UNIT);
@@ -142,7 +147,7 @@ static enum q_err show_plan(const struct restore *restore, bool *is_risky, struc
     time_t made = (time_t)json_integer_value(json_object_get(wanted->json, "time"));
     struct restore_plan plan = {.has_data_dir = arbiter_data_dir() != NULL,
                                 .has_unit = restore->has_unit,
-                                .ca = compare_cas(restore),
+                                .ca = restore->ca,
                                 .has_newer_records = has_other_files(present, wanted),
                                 .has_expired = has_expired(wanted),
                                 .has_unread_revocations = restore->has_unread_revocations,
@@ -172,7 +177,7 @@ static enum q_err show_plan(const struct restore *restore, bool *is_risky, struc
 
 static enum q_err keep_revocations(struct restore *restore, struct q_failure *why)
 {
-    if (!restore_keeps_revocations(compare_cas(restore)))
+    if (!restore_keeps_revocations(restore->ca))
         revocations_fini(&restore->revoked);
     return backup_add_revocations(&restore->wanted, &restore->revoked, why);
 }

@@ -65,6 +65,7 @@ static int64_t number(const char *text)
                      {"unfinished", CHANGE_UNFINISHED},
                      {"unknown_ca", RESTORE_CA_UNKNOWN},
                      {"rollover", RESTORE_CA_ROLLOVER},
+                     {"replaced_ca", RESTORE_CA_REPLACED},
                      {"other_ca", RESTORE_CA_OTHER}};
     char *unit;
     int64_t value = strtoll(text, &unit, 10);

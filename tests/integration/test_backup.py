@@ -352,6 +352,26 @@ def test_restore_keeps_the_revocations_around_a_zeroed_sector(first):
     assert len(intact) > 80 and layout.revoked() == intact
 
 
+def roll_over(layout):
+    for step in ("begin", "finish"):
+        layout.certutil("--roll-over", step, "--force", wrapper=PRELOAD["quick-keys"])
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("name", ["nss", "data"])
+@sandboxed
+def test_restore_keeps_revocations_across_a_finished_rollover_in_both_directions(name):
+    layout = revoked_after_the_backup(name)
+    roll_over(layout)
+    said = layout.restore("--replace", "--force")
+    assert "another CA" in said and "stay in force" in said
+    assert layout.revoked() == ["alpha", "beta"]
+    run("find", layout.store, "-name", "*.crt", "-not", "-name", "qnetd-*", "-delete")
+    layout.quorate("revoke", "--force", "--identity=all", "gamma")
+    layout.quorate("restore", re.search(r"To go back, restore (\S+)\.", said)[1], "--replace", "--force")
+    assert layout.revoked() == ["alpha", "beta", "gamma"]
+
+
 @sandboxed
 def test_restore_that_is_undone_keeps_revocations_and_agreements():
     OPTIONS.write_text('COROSYNC_QNETD_OPTIONS="--no-such-option"\n')

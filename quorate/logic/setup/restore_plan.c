@@ -23,6 +23,11 @@ __attribute__((format(printf, 3, 4))) static void say(struct q_buf *out, const c
     words_wrap(out, label, text);
 }
 
+bool restore_changes_ca(enum restore_ca ca)
+{
+    return ca == RESTORE_CA_REPLACED || ca == RESTORE_CA_OTHER;
+}
+
 bool restore_keeps_revocations(enum restore_ca ca)
 {
     return ca != RESTORE_CA_OTHER;
@@ -103,7 +108,7 @@ static void warn_of_cluster(const struct restore_plan *plan, const struct cluste
 
     if (cluster->connected == 0)
         return;
-    if (plan->ca == RESTORE_CA_OTHER)
+    if (restore_changes_ca(plan->ca))
         say(out, WARNING, "Cluster %s is connected, and will be cut off.", words_name(cluster->name).text);
     else if (plan->ca != RESTORE_CA_SAME)
         say(out, WARNING,
@@ -135,7 +140,7 @@ bool restore_plan_put(const struct restore_plan *plan, struct q_buf *out)
 
     put_notes(plan, out);
     notes_size = out->size;
-    if (plan->ca == RESTORE_CA_OTHER && (plan->has_newer_records || plan->arbiter->cluster_count > 0))
+    if (restore_changes_ca(plan->ca) && (plan->has_newer_records || plan->arbiter->cluster_count > 0))
         say(out, WARNING,
             "The backup has another CA. Nodes with a certificate from the present CA must join again.");
     if (plan->ca == RESTORE_CA_ROLLOVER)

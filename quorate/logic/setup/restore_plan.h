@@ -17,6 +17,7 @@ enum restore_ca {
     RESTORE_CA_UNKNOWN,  /* the host has no readable CA */
     RESTORE_CA_SAME,     /* every node that is accepted now will be accepted afterwards */
     RESTORE_CA_ROLLOVER, /* host and backup share a CA, but are at different steps of a rollover */
+    RESTORE_CA_REPLACED, /* they share no CA, but are the same arbiter before and after a rollover */
     RESTORE_CA_OTHER
 };
 
@@ -33,9 +34,12 @@ struct restore_plan {
     const char *options_now, *options_then;
 };
 
+/* Returns whether the backup is known to have none of the host's CAs. */
+bool restore_changes_ca(enum restore_ca ca);
+
 /*
  * Returns whether the host's revocations are added to the backup's. An entry names a cluster or node, and not
- * a certificate, so under another CA it would hit certificates that nobody has revoked.
+ * a certificate, so under an unrelated CA it would hit certificates that nobody has revoked.
  */
 bool restore_keeps_revocations(enum restore_ca ca);
 
