@@ -126,7 +126,9 @@ static enum q_err check_host(struct restore *restore, struct q_failure *why)
         return err;
     restore->is_present_whole = backup_take(&restore->present, NULL, NULL) == Q_OK;
     restore->ca = compare_cas(restore);
-    restore->has_unread_revocations = !swap_read_revocations(restore->present.form, &restore->revoked);
+    restore->has_unread_revocations = !swap_read_revocations(
+        restore->present.form, restore->ca == RESTORE_CA_UNKNOWN ? &restore->wanted : NULL,
+        &restore->revoked);
     restore->has_unit = is_system && unit_exists(UNIT);
     restore->was_active = restore->has_unit && unit_is_active(UNIT);
     err = backup_check_options(&restore->present, why);

@@ -19,6 +19,7 @@
 #include "common/os/kept_text.h"
 #include "quorate/child.h"
 #include "quorate/data/data.h"
+#include "quorate/data/lineage.h"
 
 #define STAGE ".quorate-restore"
 #define KEPT_REVOCATIONS "revoked" STAGE /* see swap.h */
@@ -65,12 +66,6 @@ static bool has_store(void)
     return certs_place_exists(&place);
 }
 
-/* Returns whether an earlier swap was killed between removing the old store and completing the new one. */
-static bool has_kept_revocations(void)
-{
-    return !has_store() && access(join(area_get(AREA_DURABLE)->path, KEPT_REVOCATIONS), F_OK) == 0;
-}
-
 static enum q_err add_revocations(const struct certs_directory *directory, const char *name, void *list,
                                   struct q_failure *why)
 {
@@ -89,17 +84,17 @@ static enum q_err add_revocations(const struct certs_directory *directory, const
     return err;
 }
 
-bool swap_read_revocations(enum certs_form form, struct revocations *list)
+bool swap_read_revocations(enum certs_form form, const struct backup *wanted, struct revocations *list)
 {
     static const enum area_id stores[] = {AREA_NSS, AREA_PEM};
-    bool is_complete = true;
+    bool is_complete =
+        area_visit(area_get(AREA_DURABLE)->path, KEPT_REVOCATIONS, add_revocations, list, NULL) == Q_OK;
 
-    if (has_kept_revocations())
-        return area_visit(area_get(AREA_DURABLE)->path, KEPT_REVOCATIONS, add_revocations, list, NULL) ==
-               Q_OK;
-    /* If both stores are unusable, either may be the one that the arbiter has used. */
     for (size_t i = 0; i < ARRAY_COUNT(stores); i++) {
-        if (stores[i] == area_of_store(form) || !has_store())
+        /* If both stores are unusable, either may be the one that the arbiter has used. */
+        if (stores[i] != area_of_store(form) && has_store())
+            continue;
+        if (wanted == NULL || lineage_compare(wanted, stores[i]) != LINEAGE_OTHER)
             is_complete &=
                 area_visit(area_get(stores[i])->path, CERTS_REVOKED, add_revocations, list, NULL) == Q_OK;
     }
@@ -370,9 +365,6 @@ static enum q_err stage_kept_revocations(const struct swap *swap, struct q_failu
     struct q_buf text = {0};
     enum q_err err;
 
-    /* Leave the file of an interrupted swap in place, because undoing this swap must not remove it. */
-    if (has_kept_revocations())
-        return Q_OK;
     revocations_encode(swap->kept, &text);
     err = text.failed ? certs_fail_memory(why)
                       : stage_file(AREA_DURABLE, KEPT_REVOCATIONS, q_buf_bytes(&text), text.size, why);
@@ -481,14 +473,36 @@ static enum q_err enable_store(struct swap *swap, struct q_failure *why)
     return err;
 }
 
+/*
+ * Puts the kept revocations in place. If an interrupted swap has left such a file, it may be the only copy of
+ * its entries. The new file includes them, so replacing the old one is a step that must not be undone.
+ */
+static enum q_err keep_revocations(struct swap *swap, struct q_failure *why)
+{
+    const char *path = join(area_get(AREA_DURABLE)->path, KEPT_REVOCATIONS);
+
+    if (access(path, F_OK) != 0)
+        return move_in(swap, AREA_DURABLE, KEPT_REVOCATIONS, why);
+    if (!rename_path(join(stage_of(AREA_DURABLE), KEPT_REVOCATIONS), path))
+        return certs_fail_errno(why, "Cannot replace", path);
+    return Q_OK;
+}
+
 enum q_err swap_commit(struct swap *swap, struct q_failure *why)
 {
-    enum q_err err = move_in(swap, AREA_DURABLE, KEPT_REVOCATIONS, why);
+    enum q_err err = keep_revocations(swap, why);
 
     if (err == Q_OK)
         err = barrier(swap, why);
     if (err == Q_OK)
         err = disable_stores(swap, why);
+    /* The old lists go before the certificates that show which CA they belong to (lineage.h). */
+    if (err == Q_OK)
+        err = move_out(swap, AREA_PEM, CERTS_REVOKED, why);
+    if (err == Q_OK)
+        err = move_out(swap, AREA_NSS, CERTS_REVOKED, why);
+    if (err == Q_OK)
+        err = barrier(swap, why);
     for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
         if (id == AREA_OPTIONS && !swap->has_options)
             continue;

@@ -13,7 +13,8 @@
  *
  * The repeated restore has to keep the same revocations as the first one. But while no store exists, the old
  * list may have been moved away, and nothing shows whether it belongs to the backup's CA. So for just that
- * time, the revocations to keep have a file of their own in the durable directory.
+ * time, the revocations to keep have a file of their own in the durable directory. A killed swap can leave
+ * that file behind while the arbiter goes on revoking, so it is read in addition to the store's list.
  *
  * Root works here in directories that the arbiter's user owns, and that user may put a link in the place of
  * any name at any time. So each change is made relative to a descriptor from certs_directory_reach().
@@ -47,8 +48,11 @@ bool swap_was_interrupted(void);
 /*
  * Adds this host's revocations to `list`, even if its store is damaged or a swap was interrupted. `form` is
  * that of the store in use. Returns false if a list is damaged or unreadable, so that entries may be missing.
+ *
+ * If the host's CA cannot be read, pass the backup as `wanted`, and otherwise NULL. A store's list is then
+ * skipped if the store's other files show that it is unrelated to that backup.
  */
-bool swap_read_revocations(enum certs_form form, struct revocations *list);
+bool swap_read_revocations(enum certs_form form, const struct backup *wanted, struct revocations *list);
 
 /* Writes the new files beside the old ones. That does not disturb a running arbiter. */
 enum q_err swap_stage(struct swap *swap, struct q_failure *why);

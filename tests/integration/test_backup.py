@@ -557,6 +557,51 @@ def test_restore_that_is_interrupted_again_and_again_keeps_revocations(name):
 
 
 @needs_strace
+@pytest.mark.ci
+@pytest.mark.parametrize("name, ca_list", [("nss", "cert9.db"), ("data", "ca.pem")])
+@sandboxed
+def test_list_that_a_killed_restore_has_left_does_not_hide_later_revocations(name, ca_list):
+    """The arbiter goes on working, revokes, and loses its CA. Its next restore is killed at each rename, too."""
+    layout = revoked_after_the_backup(name)
+    left = layout.durable / "revoked.quorate-restore"
+
+    def kill_at(number):
+        inject = f"inject=?renameat,?renameat2:{FAULTS['kill'] % number}"
+        wrapper = ["strace", "-qq", "-o", "/dev/null", "-e", inject]
+        return layout.restore("--replace", "--force", status=None, wrapper=wrapper)
+
+    for number in itertools.count(1):
+        run("tar", "-cPf", "before.tar", *ROOTS)
+        assert kill_at(number) != 0
+        if left.exists():
+            break
+        wipe()
+        run("tar", "-xpPf", "before.tar")
+    layout.use("gamma")
+    run("sed", "-i", "/beta/d", layout.store / "revoked")
+    (layout.store / ca_list).unlink()
+    run("tar", "-cPf", "before.tar", *ROOTS)
+    for number in itertools.count(1):
+        is_done = kill_at(number) == 0
+        layout.restore("--replace", "--force")
+        assert layout.revoked() == ["alpha", "beta", "gamma"] and not left.exists(), number
+        if is_done:
+            break
+        wipe()
+        run("tar", "-xpPf", "before.tar")
+
+
+@pytest.mark.parametrize("damage", ["rm cert9.db", "rm key4.db", "echo x >>revoked"])
+@sandboxed
+def test_damaged_store_of_an_unrelated_ca_passes_no_revocation_on(damage):
+    lost_arbiter()
+    layout = Layout("nss").install().use("beta")
+    run("sh", "-c", damage, cwd=layout.store)
+    layout.restore("--replace", "--force")
+    assert layout.revoked() == ["alpha"]
+
+
+@needs_strace
 @pytest.mark.parametrize("fault", [*FAULTS.values(), "retval=1:when=%d"], ids=[*FAULTS, "lost_write"])
 @sandboxed
 def test_interrupted_backup_leaves_a_complete_file_or_none(fault):
