@@ -31,8 +31,8 @@ struct store_entries {
 };
 
 #define EACH_ENTRY(entry, entries)                                                                           \
-    for (const struct store_entry *entry = (entries)->items;                                                 \
-         entry != NULL && entry < (entries)->items + (entries)->count; entry++)
+    for (const struct store_entry *(entry) = (entries)->items;                                               \
+         (entry) != NULL && (entry) < (entries)->items + (entries)->count; (entry)++)
 
 /*
  * Adds a certificate, and takes its own references. Of `like`, it reads cert, key, has_key and is_trusted. If

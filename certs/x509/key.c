@@ -90,7 +90,7 @@ enum q_err certs_key_check(const EVP_PKEY *key, struct q_failure *why)
 
 static EVP_PKEY *generate(const struct key_kind *kind)
 {
-    if (kind->type == KEY_RSA)
+    if (kind->set == NULL)
         return EVP_RSA_gen(kind->bits);
     if (kind->type == KEY_EC)
         return EVP_EC_gen(kind->set->openssl_name);

@@ -95,6 +95,15 @@ def test_certs_renewal_replaces_rsa(lab):
     hands.start()
 
 
+@pytest.mark.parametrize("options", ["-g 3072", "-k ec -q nistp384"], ids=["rsa3072", "p384"])
+def test_certs_chosen_kind_of_key__gets_the_upstream_device_its_vote(lab, options):
+    """The CA, the arbiter and the cluster all have that kind of key."""
+    hands = Hands(lab, device="upstream")
+    hands.upstream_flow("ours", "ours", *options.split())
+    hands.qnetd("ours", "--renew")
+    hands.start()
+
+
 @pytest.mark.ci
 def test_certs_pcs_calls__succeed_with_our_tools(lab):
     """The calls that pcs makes, in its environment (certificates.md 6): setup, client set-up over the files of a former
