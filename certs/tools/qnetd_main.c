@@ -184,7 +184,8 @@ static void report_new(const struct qnetd_certutil *call, const struct certs_pla
 
 static int initialize(struct qnetd_certutil *call)
 {
-    const bool pem = call->common.pem || arbiter_data_dir() != NULL;
+    /* A new NSS database would hide PEM files that are in use, and with them the CA. */
+    const bool pem = call->common.pem || arbiter_data_dir() != NULL || call->place.form == CERTS_PEM;
     const struct certs_place place = {.form = pem ? CERTS_PEM : CERTS_NSS,
                                       .dir = pem ? CERTS_ARBITER_PEM : CERTS_ARBITER_NSS};
     struct certs_ca_params params;

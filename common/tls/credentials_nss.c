@@ -164,7 +164,8 @@ static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tl
     if (sk_X509_num(m->trusted) == 0)
         return q_fail(l->why, Q_ERR_INVALID,
                       "No CA in the database %s is trusted for %s certificates (flag %s in the list of "
-                      "\"certutil -L -d %s\"): import the CA's certificate with trust CT,c,c.",
+                      "\"certutil -L -d %s\"): give the CA the trust CT,c,c with \"certutil -M\", or import "
+                      "it if it is not listed.",
                       l->src->dir, peer, role == TLS_ROLE_SERVER ? "T" : "C", shell_word(l->src->dir).text);
     return Q_OK;
 }

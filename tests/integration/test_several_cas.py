@@ -332,3 +332,11 @@ def test_named_ca_survives_a_rollover_and_a_restore(form):
     quorate("restore", "backup", "--replace", "--yes")
     sign("-C", "mine")
     assert "name of the CA" in arbiter_tool("-s", "-c", "request", "-n", "mine", status=1)
+
+
+@sandboxed
+def test_init_beside_pem_files__does_not_hide_their_ca():
+    arbiter_tool("-i", "--pem")
+    before = files()
+    assert "A CA already exists" in arbiter_tool("-i", status=1)
+    assert files() == before

@@ -64,6 +64,8 @@ void say_how_to_enrol(const struct facts *facts, struct finding *f);
 check_function check_node_store, check_arbiter_store, check_arbiter_access, check_private_keys,
     check_arbiter_expiry, check_rollover, check_other_certificate, check_tls_off, check_test_connection,
     check_clock_offset;
+/* Adds a repairable store's own advice to the remedy. */
+void say_how_to_repair_store(const struct store_contents *contents, struct finding *f);
 /* checks_arbiter.c */
 check_function check_arbiter_boot, check_arbiter_daemon, check_clusters_vanished, check_clusters_without_vote,
     check_clusters_split, check_clusters_degraded, check_arbiter_etcd, check_arbiter_group;

@@ -10,8 +10,8 @@
 
 #define CLOCK_OFFSET_MAX_S 60
 
-/* Gives the store's own advice. A command at its end is marked as such, so that it stays in one piece. */
-static void say_repair(const struct store_contents *contents, struct finding *f)
+/* A command at the end of the advice is marked as such, so that it stays in one piece. */
+void say_how_to_repair_store(const struct store_contents *contents, struct finding *f)
 {
     static const char lead[] = ", run: ";
     const char *text = contents->problem, *end = strstr(text, lead);
@@ -28,11 +28,8 @@ bool check_node_store(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->subject.name, "%s", facts->examination.node_store.directory);
     SAY(f->what, "This node has no usable certificate in %s.", facts->examination.node_store.directory);
-    if (facts->examination.node_store.contents.is_repairable) {
-        say_repair(&facts->examination.node_store.contents, f);
-        return true;
-    }
-    SAY(f->evidence, "%s", facts->examination.node_store.contents.problem);
+    if (!facts->examination.node_store.contents.is_repairable)
+        SAY(f->evidence, "%s", facts->examination.node_store.contents.problem);
     say_how_to_enrol(facts, f);
     return true;
 }
@@ -47,7 +44,7 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
     if (store->contents.is_repairable) {
         SAY(f->what, "The arbiter's certificates are in %s, but it cannot use them as they are.",
             store->directory);
-        say_repair(&store->contents, f);
+        say_how_to_repair_store(&store->contents, f);
         return true;
     }
     SAY(f->evidence, "%s", store->contents.problem);

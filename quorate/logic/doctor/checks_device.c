@@ -49,6 +49,10 @@ void say_how_to_enrol(const struct facts *facts, struct finding *f)
     bool is_unsuitable = facts->examination.node_store.contents.is_unsuitable;
     char host[FACTS_TEXT_SIZE];
 
+    if (facts->examination.node_store.contents.is_repairable) {
+        say_how_to_repair_store(&facts->examination.node_store.contents, f);
+        return;
+    }
     facts_arbiter_host(facts, host);
     if (is_unsuitable)
         remedy_add(f, "If the arbiter is Quorate's, first run `quorate doctor` on its host, in case the CA "
@@ -198,7 +202,8 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_REFUSED:
         SAY(f->what, "This node and its arbiter, %s, do not accept each other's certificates.", arbiter);
-        if (!facts->examination.node_store.contents.is_unsuitable)
+        if (!facts->examination.node_store.contents.is_unsuitable &&
+            !facts->examination.node_store.contents.is_repairable)
             remedy_add(f, "If the clocks of both are right, this node needs a new certificate.");
         say_how_to_enrol(facts, f);
         break;
