@@ -205,8 +205,8 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
     a->core.has_ring = true;
     a->core.ring = event->u.nodelist.ring_id;
     rounds_forget_refusals(a);
-    replicas_on_ring(
-        a); /* first, because weight_on_ring() sends the state, which must not have the old probe */
+    /* This comes first, because weight_on_ring() sends the state, which must not have the old probe. */
+    replicas_on_ring(a);
     weight_on_ring(a);
     without_arbiter_on_ring(a, &former);
     node_set_fini(&former);
