@@ -202,7 +202,7 @@ def test_core_unreadable__encryption_hides_the_tokens_on_the_network(lab):
             return any(_TOKEN_HEADER in tap.recv(65536) for _ in range(50))
 
     cluster = _cluster(lab, "oo", "knet", start=False)
-    assert is_readable({}), "the test does not find the tokens of an unencrypted ring"
+    assert is_readable({"secauth": "off"}), "the test does not find the tokens of an unencrypted ring"
     for node in cluster.nodes.values():
         node.kill_corosync()
     assert not is_readable(_CRYPTO), "the tokens of an encrypted ring can be read"
