@@ -34,7 +34,7 @@ AFTERMATH_S = 30
 HEARTBEAT_S = 8
 START_S = 90
 START_INTERVAL_S = 5
-UNITS = "pacemaker corosync corosync-qdevice"
+UNITS = "corosync corosync-qdevice pacemaker"
 JOBS = 2 * len(os.sched_getaffinity(0))
 """With more clusters at a time, the resource agent is short of CPU, and a promotion takes minutes."""
 
@@ -101,10 +101,10 @@ def wait_served(database):
 
 
 def keep_out(database, i):
-    """Step 2 of the guide, which the status of the waiting node must name too: disable the units, then stop them."""
+    """Steps 1 and 2 of the guide, which the waiting node must print too: disable the units, and then stop them."""
     if is_ours(database):
         said = wait_says(database.nodes[i], f"systemctl disable {UNITS}")
-        _, _, steps = said.partition("before you switch")
+        _, _, steps = said.partition("must start first")
         assert steps.index("systemctl disable") < steps.index(f"systemctl stop {UNITS}") < steps.index("Switch "), said
     database.disabled.add(i)
     database.stop_units(i)
@@ -144,7 +144,7 @@ def start_confirming(database, i):
 
 
 def start_in_order(database, last, other_has_crashed=False):
-    """Steps 3 to 6: start the node that stopped last, which our arbiter must name, and later the other one."""
+    """Steps 3 to 7: start the node that stopped last, which our arbiter must name, and later the other one."""
     other = 3 - last
     if is_ours(database):
         wait_says(database.lab.the_arbiter, f"start n{last} first")
