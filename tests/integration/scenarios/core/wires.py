@@ -16,6 +16,7 @@ from .. import OUR_CORE
 
 _LETTERS = {"o": "ours", "p": "upstream"}
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
+_PLAIN = {"secauth": "off"}
 _KEYS = (b"a" * 256, b"b" * 300)
 _ETHERTYPE_ALL = 3
 _TOKEN_HEADER = (0xC070).to_bytes(2, sys.byteorder) + bytes((3, 0, 0))
@@ -27,7 +28,7 @@ it notices in time that the link is gone."""
 def _cluster(lab, letters, transport, start=True, **options):
     cores = {i + 1: _LETTERS[letter] for i, letter in enumerate(letters)}
     if transport == "knet":
-        options["totem"] = {"secauth": "off", **options.get("totem", {})}  # the crypto_* keys override it
+        options["totem"] = {**_PLAIN, **options.get("totem", {})}  # the crypto_* keys override it
     cluster = lab.cluster(nodes=len(letters), device=False, cores=cores, transport=transport, start=False, **options)
     for node in cluster.nodes.values():
         node.host.path("etc", "authkey").write_bytes(_KEYS[0])
@@ -168,7 +169,7 @@ def test_core_other_key__node_cannot_join_the_ring(lab):
     cluster = _cluster(lab, "oooo", "knet", start=False, totem=_CRYPTO)
     one, _, three, four = cluster.nodes.values()
     three.host.path("etc", "authkey").write_bytes(_KEYS[1])
-    cluster.config.totem = {}
+    cluster.config.totem = _PLAIN
     cluster.write_config(four)
     cluster.start()
 
@@ -202,7 +203,7 @@ def test_core_unreadable__encryption_hides_the_tokens_on_the_network(lab):
             return any(_TOKEN_HEADER in tap.recv(65536) for _ in range(50))
 
     cluster = _cluster(lab, "oo", "knet", start=False)
-    assert is_readable({"secauth": "off"}), "the test does not find the tokens of an unencrypted ring"
+    assert is_readable(_PLAIN), "the test does not find the tokens of an unencrypted ring"
     for node in cluster.nodes.values():
         node.kill_corosync()
     assert not is_readable(_CRYPTO), "the tokens of an encrypted ring can be read"
@@ -329,7 +330,7 @@ def test_core_key_unused__is_erased_when_encryption_is_switched_off(lab):
     one, two = cluster.nodes.values()
 
     def give(node, key):
-        cluster.config.totem = _CRYPTO if key else {}
+        cluster.config.totem = _CRYPTO if key else _PLAIN
         cluster.write_config(node)
         node.host.path("etc", "authkey").write_bytes(key)
 
@@ -438,13 +439,13 @@ def test_core_plain_text_taken_back__node_accepts_only_encrypted_traffic(lab):
     """One node reads a file without encryption by mistake, and then the right one again: it accepts no plain text."""
     cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
     one, two = cluster.nodes.values()
-    for totem, logged in (({}, "a new key or cipher is loaded"), (_CRYPTO, "is cancelled")):
+    for totem, logged in ((_PLAIN, "a new key or cipher is loaded"), (_CRYPTO, "is cancelled")):
         cluster.config.totem = totem
         cluster.write_config(one)
         one.reload()
         wait_for("the reload", lambda logged=logged: logged in one.corosync.text(), 10)
     two.stop_corosync()
-    cluster.config.totem = {}
+    cluster.config.totem = _PLAIN
     cluster.write_config(two)
 
     def pings():
