@@ -61,13 +61,13 @@ def test_doctor_lossy_network__reports_the_lost_packets(lab):
     lab.arbiter()
     # With the default timeout, two lost pings in a row take the link down, and the doctor then names that first.
     pings = {"linknumber": 0, "knet_ping_interval": 250, "knet_ping_timeout": 5000}
-    # Each lost token stops the ring for a quarter of the token timeout.
-    cluster = lab.cluster(token_ms=1000, totem={"interface": pings})
+    # Each lost token stops the ring for a quarter of the token timeout. Without netmtu, corosync packs a backlog, as
+    # after a change of the ring, into messages of up to 64 KiB. Such a message nearly always loses one of its 45
+    # fragments, and the ring then delivers nothing more.
+    cluster = lab.cluster(token_ms=1000, totem={"interface": pings, "netmtu": 1200})
     line = lab.bad_line("lan", "n2", delay_ms=0.1)
     line.lose(10)
     groups = Groups(cluster)
-    # The clients are paced, because corosync packs a backlog into messages of up to 64 KiB. Such a message nearly
-    # always loses one of its 45 fragments, and the ring then delivers nothing more.
     groups.add(1, "talk", 500, 5000, pace=1)
     groups.add(2, "talk", 500, 5000, pace=1)
     groups.talk(1500)
