@@ -23,8 +23,11 @@ struct certs_extension {
     const char *value;
 };
 
-/* Returns the extensions, ended by a NULL name. The issuer adds key identifiers and alternative names. */
-const struct certs_extension *certs_extensions(enum certs_kind kind);
+/*
+ * Returns the extensions, ended by a NULL name. The issuer adds key identifiers and alternative names. is_rsa
+ * is about the key in the certificate, not the issuer's.
+ */
+const struct certs_extension *certs_extensions(enum certs_kind kind, bool is_rsa);
 
 /* The default lifetime of a certificate is 100 years, as with upstream's scripts. */
 #define CERTS_LIFETIME_DEFAULT_S ((int64_t)36525 * 86400)

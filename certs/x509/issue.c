@@ -263,7 +263,8 @@ static enum q_err add_names(struct making *m)
 
 static enum q_err add_extensions(struct making *m)
 {
-    const struct certs_extension *extension = certs_extensions(m->order->kind);
+    const struct certs_extension *extension =
+        certs_extensions(m->order->kind, EVP_PKEY_is_a(m->order->public_key, "RSA"));
     enum q_err err = Q_OK;
     X509V3_CTX context;
 

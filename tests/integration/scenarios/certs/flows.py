@@ -95,6 +95,7 @@ def test_certs_renewal_replaces_rsa(lab):
     hands.start()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("options", ["-g 3072", "-k ec -q nistp384"], ids=["rsa3072", "p384"])
 def test_certs_chosen_kind_of_key__gets_the_upstream_device_its_vote(lab, options):
     """The CA, the arbiter and the cluster all have that kind of key."""
