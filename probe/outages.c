@@ -389,6 +389,9 @@ void outages_describe(const struct state *state, const json_t *confirmed, json_t
         if (found.cause != NULL) {
             json_t *issue = note(issues, "state", service.text, found, role == ROLE_STARTED);
 
+            /* A clone that runs nowhere has no instance to say so. */
+            if (state_full_role(state, resource) == ROLE_PROMOTED)
+                json_object_set_new(issue, "promotable", json_true());
             inherit(issue, "waits_for", json_object_get(overview.awaited, service.text));
         } else if (role == ROLE_STOPPED) {
             answer_set(disabled, service.text, service.text);

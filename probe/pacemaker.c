@@ -74,6 +74,7 @@ static json_t *list_nodes(const struct state *state)
                 q_json_set_text(&object, "unavailable", why.text);
             if (why.reason != NULL)
                 q_json_set_text(&object, "reason", why.reason);
+            q_json_set_bool(&object, "pending", xml_has(node, "pending", "true"));
             q_json_set_bool(&object, "offline",
                             xml_has(node, "online", "false") && !xml_has(node, "pending", "true"));
             q_json_set_bool(&object, "unclean", xml_has(node, "unclean", "true"));

@@ -64,6 +64,8 @@ struct services_node {
     bool is_being_fenced;
     /* The manager has no contact with the node. This too is only for the history. */
     bool is_offline;
+    /* The node is in the ring, and the manager waits for it to join. */
+    bool is_pending;
 };
 
 /* The kinds of issues. "The node" is the issue's node. The functions below depend on this order. */
@@ -407,6 +409,12 @@ enum services_data { SERVICES_DATA_UNKNOWN, SERVICES_DATA_REPLICATED, SERVICES_D
 
 /* Returns what this answer of the probe proves about replicated data. */
 enum services_data services_data(const struct services_report *report);
+
+/* Returns whether the service has a primary and replicas. A custom probe may say so only with "promoted". */
+static inline bool service_has_roles(const struct service_summary *service)
+{
+    return service->is_promotable || service->needs_promotion;
+}
 
 static inline bool service_does_not_work(const struct service *issue)
 {

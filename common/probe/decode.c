@@ -70,6 +70,7 @@ static bool add_node(json_t *json, struct decoder *decoder)
     node->fencing_has_failed = fencing_has_failed;
     node->is_being_fenced = json_is_true(json_object_get(json, "being_fenced"));
     node->is_offline = json_is_true(json_object_get(json, "offline"));
+    node->is_pending = json_is_true(json_object_get(json, "pending"));
     COPY(node->name, name);
     COPY(node->unavailable, unavailable);
     report->node_count++;
@@ -252,6 +253,8 @@ static bool add_issue(json_t *json, struct decoder *decoder)
         if (issue->summary == SERVICES_NO_INDEX)
             return false;
         report->summaries[issue->summary].issue = report->issue_count;
+        if (json_is_true(json_object_get(json, "promotable")))
+            report->has_promotable = report->summaries[issue->summary].is_promotable = true;
         if (awaited != NULL)
             report->summaries[issue->summary].awaited = find_summary(decoder, awaited);
     }
@@ -423,10 +426,10 @@ static const struct shape {
      " forecast_time forecast_s ", " manager problem node_storage forecast forecast_problem without_quorum "},
     {"watchdog", "", " timeout_s ", " kind file "},
     {"fencing", " enabled device new_names ", " wait_s ", ""},
-    {"nodes", " unclean fencing_failed being_fenced offline ", " id ", " name unavailable reason "},
+    {"nodes", " unclean fencing_failed being_fenced offline pending ", " id ", " name unavailable reason "},
     {"services", " remote promoted promotable failed unmanaged unmonitored found ",
      " monitor_s success_id timeout_s ", " name node service action "},
-    {"issues", " promoted ", " pending_s fail_count last_sync ",
+    {"issues", " promoted promotable ", " pending_s fail_count last_sync ",
      " name cause node waits_for constraint job target "},
     {"failures", " start ignored ", " time timeout_s ", " name node "},
 };

@@ -458,6 +458,14 @@ def test_instances_of_a_promotable_resource_are_marked_in_either_role(probe, cas
     assert [one.get("promotable", False) for one in instances] == [is_promotable] * 2
 
 
+@_cases(standby=([_set(1, "standby", "on"), SETTLE], "unplaced"), failed=(_give_up("db", 1), "failed"))
+def test_issue_of_a_clone_that_runs_nowhere_says_that_it_is_promotable(probe, case):
+    answer = probe(PROMOTABLE + dummy("web"), constraints=_ban("web", 1), then=case[0])
+    issues = {one["name"]: one for one in answer["issues"]}
+    assert answer["services"] == [] and "promotable" not in issues["web"]
+    assert issues["db"] == {"name": "db", "cause": case[1], "promoted": False, "promotable": True}
+
+
 @_cases(
     ordered=_case(
         ["db scheduler n1", "web scheduler n1"],
@@ -513,6 +521,7 @@ def test_forecast_reports_a_node_that_has_not_joined_yet(probe):
     then = [f"cibadmin --modify -o status -X '{joining}'"]
     answer = probe(PLAIN + FENCE_DEVICE, (1, 2, 3), then, "shutdown", options=FENCING)
     assert answer.get("forecast_problem") == "A node has not joined Pacemaker yet."
+    assert [(node["pending"], node.get("reason")) for node in answer["nodes"]] == [(False, None)] * 2 + [(True, None)]
 
 
 # ---- instances and failures ----
