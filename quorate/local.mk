@@ -21,6 +21,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/doctor/finding.c \
 	quorate/logic/doctor/findings.c \
 	quorate/logic/doctor/findings_text.c \
+	quorate/logic/doctor/guard.c \
 	quorate/logic/doctor/missing.c \
 	quorate/logic/doctor/outages.c \
 	quorate/logic/doctor/replication.c \
@@ -28,6 +29,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/doctor/silences.c \
 	quorate/logic/doctor/start_order.c \
 	quorate/logic/doctor/takeover.c \
+	quorate/logic/doctor/unjoined.c \
 	quorate/logic/doctor/way_out.c \
 	quorate/logic/facts/facts.c \
 	quorate/logic/facts/redact.c \

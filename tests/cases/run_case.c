@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "quorate/json.h"
 #include "quorate/logic/doctor/can_stop.h"
+#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/rescue.h"
 #include "quorate/logic/doctor/silences.h"
 #include "quorate/logic/facts/settings.h"
@@ -19,9 +20,10 @@
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
+#include "quorate/logic/words/last_primary.h"
 #include "quorate/logic/words/served.h"
-#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
 #include "tests/cases/given.h"
 
 static struct findings findings;
@@ -294,6 +296,23 @@ static void run_set(char **words)
     change((struct conf_request){.action = CONF_SET, .key = words[0], .value = words[1]});
 }
 
+/* Says where the last primary is, unless one runs, or no data is replicated. */
+static void run_primary(char **words)
+{
+    static const char *const places[] = {[PRIMARY_UNKNOWN] = "unknown",
+                                         [PRIMARY_AWAITED] = "awaited",
+                                         [PRIMARY_REPLACED] = "replaced",
+                                         [PRIMARY_HERE] = "here"};
+
+    (void)words;
+    if (!stale_may_have_promotable(&facts))
+        text_append(&out, "[not replicated]\n");
+    else if (!outages_lack_primary(&facts))
+        text_append(&out, "[runs]\n");
+    else
+        text_append(&out, "[%s]\n", places[last_primary_find(&facts).place]);
+}
+
 static void run_restore(char **words)
 {
     (void)words;
@@ -311,7 +330,7 @@ int main(int argc, char **argv)
                     {"log", run_log},         {"can-stop", run_can_stop}, {"confirm-off", run_confirm_off},
                     {"join", run_join},       {"leave", run_leave},       {"set", run_set},
                     {"restore", run_restore}, {"services", run_services}, {"health", run_health},
-                    {"history", run_history}};
+                    {"history", run_history}, {"primary", run_primary}};
 
     words_set_command_style("`", "`");
     given_init();

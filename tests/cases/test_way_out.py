@@ -41,7 +41,7 @@ def _probe(state):
         issues = [{"name": "Pacemaker", "cause": "no_manager"}]
         return {**answer, "problem": "Pacemaker is not running on this node.", "stopped": True, "issues": issues}
     n1 = {"unavailable": "is in standby", "reason": "standby"} if state.standby else {}
-    issue = {"name": "db", "promoted": True, "cause": "unplaced" if state.standby else "starting"}
+    issue = {"name": "db", "promotable": True, "cause": "unplaced" if state.standby else "starting"}
     return {**answer, "nodes": [{"id": 1, "name": "n1", **n1}, {"id": 2, "name": "n2"}], "issues": [issue]}
 
 
@@ -91,6 +91,15 @@ def test_stale_node_always_gets_the_same_list():
     (way,) = set(ways.values()) - {None}
     assert [step for step, _ in way] == [None, *range(1, 9), None, *range(1, 7)]
     assert ["disable" in way[1][1], "stop" in way[2][1], way[3][1]] == [True, True, "Switch n2 on."]
+
+
+@pytest.mark.parametrize("pacemaker", [False, True], ids=["before_step_5", "after_step_5"])
+def test_steps_for_giving_up_keep_their_numbers_after_confirm_off(pacemaker):
+    before = _way_out(_all_states()[State(True, False, False, False, "stale", True, "there")])
+    facts = _facts(State(True, pacemaker, False, False, "current", True, "there"))
+    after = _lines(_findings([*facts, "device.cause = vote=granted winners=1 newer=2"])["may_be_stale"])
+    assert "go on with step 5" in after[0][1] and "start pacemaker" in after[5][1]
+    assert tuple(after[1:7]) == before[-6:]
 
 
 def test_way_out_of_a_pair_is_short():

@@ -110,4 +110,12 @@ check_function check_replication;
 /* takeover.c */
 check_function check_no_takeover, check_remote_service;
 
+/* ---- after all checks (guard.h) ---- */
+
+/*
+ * Adds the condition, if there is one, to the marked findings and to their notifications. The list must be
+ * sorted, because only the first marked finding gets the reasons, and the status may show no other.
+ */
+void guard_takeovers(const struct facts *facts, struct finding *list, unsigned count);
+
 #endif

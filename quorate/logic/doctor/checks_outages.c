@@ -4,14 +4,11 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/doctor/guard.h"
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/start_order.h"
-#include "quorate/logic/words/events.h"
+#include "quorate/logic/doctor/unjoined.h"
 #include "quorate/logic/words/services.h"
-#include "quorate/logic/words/stale.h"
-
-/* How long the resource manager may take to notice a node that has joined the ring. */
-#define MANAGER_JOIN_S 30
 
 /* ---- findings about nodes and the cluster ---- */
 
@@ -38,11 +35,24 @@ static const struct node_facts *find_withdrawn(const struct facts *facts)
     return NULL;
 }
 
+/* Returns the first member for which Pacemaker waits, even one that may be about to join, or NULL. */
+static const struct node_facts *find_unjoined(const struct facts *facts)
+{
+    for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
+         node++) {
+        if (unjoined_is_awaited(facts, node))
+            return node;
+    }
+    return NULL;
+}
+
 /* Returns the node whose finding reports this outage, or NULL if the service gets a finding of its own. */
 static const struct node_facts *blamed_node(const struct facts *facts, const struct service *issue)
 {
     if (outages_issue_state(facts, issue) != SERVICE_DOWN)
         return NULL;
+    if ((issue->cause == CAUSE_UNPLACED || issue->cause == CAUSE_STARTING) && find_unjoined(facts) != NULL)
+        return find_unjoined(facts);
     if (issue->cause == CAUSE_UNPLACED && !facts->services.is_in_maintenance)
         return find_withdrawn(facts);
     for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
@@ -55,17 +65,20 @@ static const struct node_facts *blamed_node(const struct facts *facts, const str
 }
 
 /*
- * Turns a node's finding into an outage, if that node is to blame for services that are down with this cause.
+ * Turns a node's finding into an outage, if that node is to blame for services that are down. A failed
+ * fencing belongs to cannot_fence, and any other cause to node_unavailable.
  */
-static void add_outage(const struct facts *facts, enum service_cause cause, struct finding *f)
+static void add_outage(const struct facts *facts, struct finding *f)
 {
+    bool is_about_fencing = f->check == CHECK_CANNOT_FENCE;
     struct word_list list = {0};
     struct words names;
 
     for (uint32_t i = 0; i < facts->services.issue_count; i++) {
         const struct service *issue = &facts->services.issues[i];
 
-        if (issue->cause == cause && blamed_node(facts, issue) == f->subject.node)
+        if ((issue->cause == CAUSE_UNFENCED) == is_about_fencing &&
+            blamed_node(facts, issue) == f->subject.node)
             words_list_add(&list, words_name(issue->name).text);
     }
     names = words_list(&list, "and");
@@ -76,29 +89,15 @@ static void add_outage(const struct facts *facts, enum service_cause cause, stru
     SAY(f->short_what, "%s %s down.", names.text, names.count == 1 ? "is" : "are");
 }
 
-/*
- * Returns whether the resource manager may be running on the node, although this node's does not know that
- * yet. It notices a new member seconds after corosync does. The weight is the other node's own word.
- */
-static bool may_be_joining(const struct facts *facts, const struct node_facts *node)
-{
-    const struct event *joined = events_latest(facts->history, EVENT_NODE_JOINED, node->id);
-
-    if (node->id == facts->core.own_id)
-        return false;
-    return services_weight(facts, node->id).value > 0 ||
-           (joined != NULL && facts->now - joined->time_ms / 1000 < MANAGER_JOIN_S);
-}
-
 static void say_how_to_start_manager(const struct facts *facts, const char *name, struct finding *f)
 {
-    if (may_be_joining(facts, f->subject.node)) {
+    if (unjoined_may_be_joining(facts, f->subject.node)) {
         remedy_add(f, "%s may still be joining. If this lasts for more than a minute, run `%s`.", name,
                    status_command(facts, "crm_mon -1"));
     } else if (facts->proxmox.is_here) {
         remedy_add(f, "Run `systemctl start pve-ha-lrm` on %s.", name);
     } else {
-        start_order_say_before_takeover(facts, f);
+        remedy_begin_takeover(f);
         remedy_add(f, "Run `systemctl start pacemaker` on %s.", name);
     }
 }
@@ -110,7 +109,7 @@ static void say_how_to_make_available(const struct facts *facts, const struct se
     bool is_proxmox = facts->proxmox.is_here;
 
     if (node->reason == REASON_STANDBY || node->reason == REASON_MAINTENANCE)
-        start_order_say_before_takeover(facts, f);
+        remedy_begin_takeover(f);
     if (node->reason == REASON_STANDBY)
         remedy_add(f, "To end the standby, run `crm_standby -D -N %s`.", name.text);
     else if (node->reason == REASON_MAINTENANCE && is_proxmox)
@@ -120,6 +119,12 @@ static void say_how_to_make_available(const struct facts *facts, const struct se
         remedy_add(f, "To end the maintenance, run `crm_attribute -D -n maintenance -N %s`.", name.text);
     else if (node->reason == REASON_STOPPED)
         say_how_to_start_manager(facts, node->name, f);
+    else if (unjoined_blocks(facts, f->subject.node))
+        unjoined_say(facts, f);
+    else if (node->is_pending)
+        remedy_add(
+            f, "%s may still be joining. If this lasts for more than a minute, run `quorate doctor` here.",
+            node->name);
     else
         remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_mon -1"));
 }
@@ -133,15 +138,17 @@ bool check_node_unavailable(const struct facts *facts, struct finding *f)
         !f->subject.node->is_member || why == NULL)
         return false;
     SAY(f->what, "%s cannot take services: it %s.", f->subject.name, why);
-    add_outage(facts, CAUSE_UNPLACED, f);
+    add_outage(facts, f);
     if (!f->is_outage)
         SAY(f->short_what, "It cannot take services.");
     f->is_doubt = outages_list(facts, STATES(SERVICE_STOPPED)).count > 0;
     SAY(f->title, "%s %s%s", f->subject.name, why, f->is_outage ? ", and services are down" : "");
-    if (node != NULL)
+    if (node != NULL) {
         say_how_to_make_available(facts, node, f);
-    else
+    } else {
+        remedy_begin_takeover(f);
         remedy_add(f, "Start the resource manager on %s.", f->subject.name);
+    }
     return true;
 }
 
@@ -149,6 +156,7 @@ bool check_maintenance(const struct facts *facts, struct finding *f)
 {
     if (!facts->core.quorate || !facts->services.is_in_maintenance)
         return false;
+    remedy_begin_takeover(f);
     if (facts->proxmox.is_here) {
         SAY(f->what, "HA is disarmed, so no guest is restarted or fails over.");
         remedy_add(f, "To arm it, run `ha-manager crm-command arm-ha`.");
@@ -194,12 +202,14 @@ bool check_cannot_fence(const struct facts *facts, struct finding *f)
 
     if (node == NULL || !facts->core.quorate)
         return false;
-    add_outage(facts, CAUSE_UNFENCED, f);
+    add_outage(facts, f);
     if (node_is_unfenced(facts, f->subject.node)) {
         SAY(f->what, "Pacemaker cannot fence %s, and recovers no services until it has.", node->name);
         SAY(f->title, "%s cannot be fenced%s", node->name, f->is_outage ? ", and services are down" : "");
         if (!f->is_outage)
             SAY(f->short_what, "Until then, no service is recovered.");
+        if (guard_covers_fencing(facts))
+            remedy_begin_takeover(f);
         say_how_to_fence(node->name, f);
         return true;
     }
@@ -225,6 +235,9 @@ static void say_how_to_recover(const struct facts *facts, const struct service *
 {
     struct shell_word name = shell_word(issue->name);
 
+    if (issue->cause == CAUSE_FENCE_DEVICE ? guard_covers_fencing(facts)
+                                           : guard_covers_service(facts, issue->name))
+        remedy_begin_takeover(f);
     if (facts->proxmox.is_here) {
         remedy_step(f, "Fix the cause, which the guest's task log shows.");
         remedy_step(f, "Run `ha-manager set %s --state disabled`.", name.text);
@@ -280,14 +293,18 @@ static void say_overdue(const struct facts *facts, const struct service *issue, 
     uint32_t awaited = report->summaries[issue->summary].awaited;
     struct duration_text waited = text_duration((uint64_t)outages_pending_s(facts, issue) / 60 * 60);
     struct words name = words_name(issue->name);
+    bool may_be_forgotten =
+        !facts->proxmox.is_here && report->summaries[issue->summary].nodes[INSTANCE_FAILED] != 0;
 
     if (issue->cause == CAUSE_RESTARTING)
         SAY(f->what, "%s %s: it has failed on %s, and has not recovered for %s.", name.text, state,
             node_of(facts, issue), waited.text);
     else
         SAY(f->what, "%s %s: it has been waiting for %s.", name.text, state, waited.text);
+    if (may_be_forgotten && guard_covers_service(facts, issue->name))
+        remedy_begin_takeover(f);
     remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_mon -1rf"));
-    if (!facts->proxmox.is_here && report->summaries[issue->summary].nodes[INSTANCE_FAILED] != 0)
+    if (may_be_forgotten)
         remedy_add(f,
                    "If that shows it as running, Pacemaker has forgotten the failure: run `crm_resource "
                    "--refresh -r %s`.",
@@ -321,6 +338,8 @@ bool check_service_down(const struct facts *facts, struct finding *f)
         say_overdue(facts, issue, state, f);
     } else if (issue->cause == CAUSE_UNFENCED) {
         SAY(f->what, "%s %s: Pacemaker cannot fence %s.", name.text, state, node_of(facts, issue));
+        if (guard_covers_fencing(facts))
+            remedy_begin_takeover(f);
         say_how_to_fence(issue->node < facts->services.node_count ? node_of(facts, issue) : "NODE", f);
     } else if (issue->cause == CAUSE_BLOCKED) {
         SAY(f->what, "%s is blocked: it has failed on %s, and Pacemaker will neither restart nor move it.",
@@ -328,8 +347,6 @@ bool check_service_down(const struct facts *facts, struct finding *f)
         say_how_to_recover(facts, issue, f);
     } else if (issue->cause == CAUSE_FAILED) {
         SAY(f->what, "%s %s: it has failed, and no node has taken it over.", name.text, state);
-        if ((issue->is_promoted || stale_roles_are_hidden(facts)) && start_order_holds_any_back(facts))
-            start_order_say_before_takeover(facts, f);
         say_how_to_recover(facts, issue, f);
     } else {
         SAY(f->what,
@@ -439,6 +456,8 @@ static void say_stays_failed(const struct facts *facts, const struct service *in
     snprintf(f->subject.name, sizeof(f->subject.name), "%s", name);
     SAY(f->what, "%s has failed on %s, and has not been recovered there.", words_name(name).text,
         node_of(facts, instance));
+    if (guard_covers_service(facts, name))
+        remedy_begin_takeover(f);
     remedy_add(
         f,
         "Pacemaker may still show it as running. Fix the cause, and then run `crm_resource --refresh -r %s`.",

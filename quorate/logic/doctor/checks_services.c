@@ -152,38 +152,16 @@ bool check_takeover_pending(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* A primary that has crashed cannot follow its successor. Under PAF, it is then fenced again at each boot. */
-static void say_how_to_rebuild(const struct facts *facts, const struct full_list *nodes, struct finding *f)
-{
-    struct words newer = remedy_name_nodes(f, nodes, "the nodes that ran last");
-
-    remedy_add(f, "Keep the cluster on %s down until the last step, as %s describes:", newer.text,
-               words_guide(GUIDE_REPLICATED_DATA).text);
-    if (way_out_has_pacemaker(facts))
-        remedy_step(f, "If you have given up those writes, and Pacemaker is stopped here, run `systemctl "
-                       "start pacemaker`.");
-    remedy_step(f, "Save the replicated data and the configuration on %s.", newer.text);
-    remedy_step(f, "Compare that copy with this side's, and recover the writes that you need.");
-    remedy_step(f, "If it is the copy of a primary that crashed, rebuild it from this side's.");
-    remedy_step(f, "Once the services have fully started here, start the cluster on %s.", newer.text);
-}
-
 bool check_may_be_stale(const struct facts *facts, struct finding *f)
 {
-    const struct core_facts *core = &facts->core;
-    struct full_list all = {0};
-    struct words newer;
+    const struct full_list all = stale_newer_nodes(facts);
+    struct words newer = words_list(&all.brief, "and");
 
-    for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
-        if (!node->is_member && fields_has_id(facts->device.cause.line, "newer", node->id))
-            words_full_list_add(&all, node->id, node->name);
-    }
-    newer = words_list(&all.brief, "and");
-    if (!core->quorate || newer.count == 0)
+    if (!facts->core.quorate || newer.count == 0)
         return false;
     SAY(f->what, "This node may be stale: %s may have newer data.", newer.text);
     if (stale_may_have_promotable(facts) && !facts->proxmox.is_here) {
-        say_how_to_rebuild(facts, &all, f);
+        way_out_say_rest(facts, f);
         return true;
     }
     if (facts->proxmox.is_here)

@@ -59,6 +59,12 @@ void remedy_step(struct finding *f, const char *format, ...)
     va_end(arguments);
 }
 
+void remedy_begin_takeover(struct finding *f)
+{
+    f->remedy.takes_over = true;
+    f->remedy.takeover_offset = strlen(f->remedy.text);
+}
+
 struct words remedy_name_nodes(struct finding *f, const struct full_list *nodes, const char *label)
 {
     struct words names = words_list(&nodes->brief, "and");

@@ -51,6 +51,9 @@ struct remedy {
     enum remedy_action action;
     /* Each paragraph is a line, and so is each step of a list: see words_step_label(). */
     char text[REMEDY_SIZE];
+    /* From this offset on, the text may get a copy of the data promoted: see remedy_begin_takeover(). */
+    bool takes_over;
+    size_t takeover_offset;
 };
 
 struct finding {
@@ -98,6 +101,12 @@ void remedy_branch(struct finding *f, const char *format, ...) __attribute__((fo
  * has one action, with its host and its command, and any condition comes first.
  */
 void remedy_step(struct finding *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/*
+ * Marks that the rest of the remedy lets the resource manager promote a member. guard.h puts the condition
+ * there, if one is needed, and then also replaces the short remedy. Do not call it within a list.
+ */
+void remedy_begin_takeover(struct finding *f);
 
 /*
  * Returns what the remedy calls nodes that the reader has to act on. A long list is added to the remedy once

@@ -620,6 +620,7 @@ void findings_find(const struct facts *facts, struct findings *findings)
         if (run_check(facts, check, severity, findings) && check->costs_vote)
             vote_is_missing = true;
     }
+    guard_takeovers(facts, findings->list, findings->count);
     add_conditions(facts, DAEMON_CORE, &facts->core.conditions, findings);
     add_conditions(facts, DAEMON_DEVICE, &facts->device.conditions, findings);
     add_conditions(facts, DAEMON_ARBITER, &facts->arbiter.conditions, findings);

@@ -139,7 +139,7 @@ static bool say_preconditions(const struct facts *facts, struct finding *f)
 
     if (node_is_unfenced(facts, node))
         remedy_add(f, "Bring %s back only after it has been fenced, or confirmed to be off.", node->name);
-    if (fields_has_id(facts->device.cause.line, "newer", node->id))
+    if (rejoin == REJOIN_AFTER_SAVING)
         say_how_to_keep_newer_data(facts, node->name, f);
     else if (rejoin == REJOIN_FIRST)
         start_order_say_come_first(facts, f);

@@ -124,7 +124,7 @@ bool outages_are_settled(const struct facts *facts)
  * The same goes for copies that the probe cannot see. Only a service that is known to need its own node is
  * then not awaited.
  */
-bool outages_have_primary(const struct facts *facts)
+static bool have_primary(const struct facts *facts, bool trusts_last_look)
 {
     const struct services_report *report = &facts->services;
     bool has_primary = false;
@@ -136,13 +136,26 @@ bool outages_have_primary(const struct facts *facts)
         const struct service *issue = service_issue(report, service);
         enum service_state state = outages_state(facts, service);
         bool needs_its_node = issue != NULL && state == SERVICE_STOPPED && waits_for_its_node(facts, issue);
-        bool may_be_primary = service->needs_promotion || (stale_roles_are_hidden(facts) && !needs_its_node);
+        bool lacks_instance = service->is_promotable && issue != NULL;
+        bool may_be_primary =
+            service->needs_promotion || lacks_instance || (stale_roles_are_hidden(facts) && !needs_its_node);
+        bool is_unmonitored = state == SERVICE_UNKNOWN && services_present_nodes(facts, service) != 0;
 
         if (!may_be_primary || state == SERVICE_DISABLED)
             continue;
-        if (state != SERVICE_RUNNING)
+        if (state != SERVICE_RUNNING && !(is_unmonitored && trusts_last_look))
             return false;
         has_primary = true;
     }
     return has_primary;
+}
+
+bool outages_have_primary(const struct facts *facts)
+{
+    return have_primary(facts, false);
+}
+
+bool outages_lack_primary(const struct facts *facts)
+{
+    return stale_may_have_promotable(facts) && !have_primary(facts, true);
 }

@@ -38,4 +38,10 @@ bool outages_are_settled(const struct facts *facts);
 /* Returns whether each replicated service has a primary, which Pacemaker will keep when a node joins. */
 bool outages_have_primary(const struct facts *facts);
 
+/*
+ * Returns whether Pacemaker may have to choose a new primary. In maintenance mode, it does not look, so a
+ * primary that it last saw on a member counts as running.
+ */
+bool outages_lack_primary(const struct facts *facts);
+
 #endif

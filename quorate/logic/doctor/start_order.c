@@ -15,8 +15,6 @@
 #include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"
 
-#define FIND_PRIMARY "see \"Find the last primary\" in %s"
-
 /* ---- who is stale ---- */
 
 /* The current nodes, as seen from a node without quorum. */
@@ -62,35 +60,10 @@ static struct sides find_sides(const struct facts *facts)
     return sides;
 }
 
-/* ---- the last primary ---- */
-
-/* Returns a clause such as "n2 was the last primary". */
-static struct words was_primary(const struct last_primary *last)
-{
-    struct words clause = last->names;
-
-    SAY(clause.text, clause.count == 1 ? " was the last primary" : " were the last primaries");
-    return clause;
-}
-
-/* Begins the remedy with the safe branch, and ends with the condition for the other one. */
-static void say_primary_first(const struct last_primary *last, struct finding *f)
-{
-    const char *names = last->names.text;
-
-    remedy_add(f,
-               "%s, and may have newer data. Bring %s back first. Leave this side idle until the services "
-               "have fully started there. " STALE_START_ALL,
-               was_primary(last).text, names);
-    remedy_branch(f, "If %s %s known to be dead, you can give up the writes that this side lacks:", names,
-                  last->names.count == 1 ? "is" : "are");
-    SAY(f->short_remedy, "%s. Bring %s back before you let this side take over.", was_primary(last).text,
-        names);
-}
-
 /* Adds how to start the resource manager. `where` is a phrase such as "here". */
 static void say_start_manager(const struct facts *facts, const char *where, struct finding *f)
 {
+    remedy_begin_takeover(f);
     if (facts->services.manager[0] == '\0' || way_out_has_pacemaker(facts))
         remedy_add(f, "Run `systemctl start pacemaker` %s.", where);
     else
@@ -122,12 +95,10 @@ bool start_order_matters(const struct facts *facts)
            find_sides(facts).apart.count == 0;
 }
 
+/* It does not help if the arbiter calls all nodes current, because one may have had quorum but no replica. */
 bool start_order_is_unknown(const struct facts *facts)
 {
-    bool nobody_is_stale =
-        stale_rule_is_in_force(facts) && fields_find(stale_record(facts), "current") == NULL;
-
-    return stale_may_have_promotable(facts) && words_missing(&facts->core).count > 0 && !nobody_is_stale &&
+    return stale_may_have_promotable(facts) && words_missing(&facts->core).count > 0 &&
            !start_order_matters(facts) && !vote_is_elsewhere(facts);
 }
 
@@ -196,8 +167,8 @@ void start_order_say(const struct facts *facts, struct finding *f)
     struct words leased = words_field(&facts->core, facts->device.presence, "extended");
 
     /* This side had quorum last, but has had no primary. */
-    if (last.place == PRIMARY_AWAITED && !is_stale(facts)) {
-        say_primary_first(&last, f);
+    if (last.place == PRIMARY_AWAITED && stale_may_have_promotable(facts) && !is_stale(facts)) {
+        remedy_begin_takeover(f);
         remedy_add(f, "`quorate` says how, once this node has quorum.");
         if (facts->device.cause.vote != VOTE_UNDECIDED)
             say_way_out(facts, f);
@@ -206,7 +177,7 @@ void start_order_say(const struct facts *facts, struct finding *f)
     if (leased.count > 0 && !facts_missing_were_shut_down(facts))
         remedy_add(f, "The services may be running on %s.", leased.text);
     if (vote_waits_for_data(&facts->device.cause))
-        remedy_add(f, "The wait does not end by itself.");
+        remedy_add(f, "The wait never ends by itself.");
     if (stale_may_have_promotable(facts) && stale_node_runs(facts) &&
         !current_nodes_are_too_few(facts, &sides))
         way_out_say(facts, f);
@@ -227,8 +198,6 @@ void start_order_say_briefly(const struct facts *facts, struct finding *f)
         SAY(f->short_what, "%s may have newer data.", sides.current.text);
     else
         SAY(f->short_what, "%s had quorum last.", sides.current.text);
-    if (f->short_remedy[0] != '\0')
-        return;
     /* The steps and their exceptions do not fit into a notification. */
     if (stale_may_have_promotable(facts))
         SAY(f->short_remedy,
@@ -257,7 +226,7 @@ static void say_order_as_condition(const struct facts *facts, const char *units,
 
     if (last.place == PRIMARY_AWAITED) {
         remedy_add(f, "As far as this node has seen, %s, and may have newer data. " STALE_START_ALL,
-                   was_primary(&last).text);
+                   last_primary_describe(&last).text);
         way_out_say_keep_out(facts, f);
         remedy_branch(f, "If the services have fully started on another node, if `quorate` there asks for "
                          "this node, or if the last primary is known to be dead,");
@@ -310,7 +279,6 @@ void start_order_say_start_manager(const struct facts *facts, bool everywhere, s
     } else if (stale_may_have_promotable(facts) && !facts->core.quorate) {
         say_order_as_condition(facts, "pacemaker", f);
     } else {
-        start_order_say_before_takeover(facts, f);
         SAY(where.text, "on %s",
             members.count > WORDS_LISTED_MAX ? "each node that is online" : members.text);
         say_start_manager(facts, everywhere ? where.text : "here", f);
@@ -344,6 +312,8 @@ enum rejoin start_order_of(const struct facts *facts, const struct node_facts *n
 {
     struct last_primary last;
 
+    if (stale_is_newer(facts, node))
+        return REJOIN_AFTER_SAVING;
     if (!may_promote(facts) || outages_have_primary(facts))
         return REJOIN_NOW;
     last = last_primary_find(facts);
@@ -356,10 +326,23 @@ bool start_order_holds_any_back(const struct facts *facts)
 {
     for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
          node++) {
-        if (facts_is_missing(node) && start_order_of(facts, node) == REJOIN_LATER)
+        if (facts_is_missing(node) &&
+            (start_order_of(facts, node) > REJOIN_FIRST || node_is_unfenced(facts, node)))
             return true;
     }
     return false;
+}
+
+struct words start_order_awaited(const struct facts *facts)
+{
+    bool is_awaited[FACTS_NODES_MAX];
+
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        is_awaited[i] = facts_is_missing(node) && start_order_of(facts, node) == REJOIN_FIRST;
+    }
+    return words_chosen(&facts->core, is_awaited, "and");
 }
 
 void start_order_say_stay_out(const struct facts *facts, struct finding *f)
@@ -368,12 +351,22 @@ void start_order_say_stay_out(const struct facts *facts, struct finding *f)
     const char *name = f->subject.name;
 
     if (last.place == PRIMARY_UNKNOWN) {
-        remedy_add(f, "It is unknown which node has the latest data.");
-        if (last.is_side_idle)
-            remedy_add(f, "Start no services here, and keep %s out, until", name);
+        if (last.is_side_unseen)
+            remedy_add(f,
+                       "This node cannot see whether the services run. Keep %s out until `quorate` on "
+                       "another node lets it start, or",
+                       name);
+        else if (last.is_side_idle)
+            remedy_add(f,
+                       "It is unknown which node has the latest data. Start no services here, and keep %s "
+                       "out, until",
+                       name);
         else
-            remedy_add(f, "Keep %s out until the services have fully started, or", name);
-        remedy_add(f, "you have found the last primary: " FIND_PRIMARY ". " STALE_START_ALL,
+            remedy_add(f,
+                       "It is unknown which node has the latest data. Keep %s out until the services have "
+                       "fully started, or",
+                       name);
+        remedy_add(f, "you have found the last primary: " LAST_PRIMARY_FIND ". " STALE_START_ALL,
                    words_guide(GUIDE_REPLICATED_DATA).text);
         SAY(f->short_remedy, "Before you start %s, run `quorate doctor` here.", name);
         return;
@@ -399,39 +392,12 @@ void start_order_say_stay_out(const struct facts *facts, struct finding *f)
 
 void start_order_say_come_first(const struct facts *facts, struct finding *f)
 {
-    const struct last_primary last = last_primary_find(facts);
     const struct services_node *own = services_node(facts, facts_node(&facts->core, facts->core.own_id));
 
-    say_primary_first(&last, f);
-    if (own != NULL && own->reason == REASON_STANDBY)
-        remedy_add(f, "Run `crm_standby -D -N %s`.", shell_word(own->name).text);
-    else
+    if (own == NULL || own->reason != REASON_STANDBY) {
         say_start_manager(facts, "here", f);
-}
-
-void start_order_say_before_takeover(const struct facts *facts, struct finding *f)
-{
-    bool has_missing = words_missing(&facts->core).count > 0;
-    bool is_alone = facts_count_nodes(&facts->core, facts_is_member) == 1;
-    struct last_primary last;
-
-    if (!stale_may_have_promotable(facts) || outages_have_primary(facts) || (is_alone && !has_missing))
         return;
-    last = last_primary_find(facts);
-    if (has_missing && fields_find(facts->device.cause.line, "newer") != NULL) {
-        remedy_add(f, "A missing node may have newer data. To keep it, first read %s.",
-                   words_guide(GUIDE_REPLICATED_DATA).text);
-        remedy_branch(f, "If you have given up those writes:");
-    } else if (has_missing && last.place == PRIMARY_AWAITED) {
-        say_primary_first(&last, f);
-    } else if (has_missing && last.place == PRIMARY_UNKNOWN) {
-        remedy_add(f, "It is unknown which node has the latest data. First " FIND_PRIMARY ".",
-                   words_guide(GUIDE_REPLICATED_DATA).text);
-        remedy_branch(f, "If the last primary is on this side, or is known to be dead:");
-    } else if (!is_alone) {
-        /* The members all have quorum, whatever their data. */
-        remedy_add(f, "If a node may have missed writes, and no node is the primary yet, follow %s.",
-                   words_guide(GUIDE_REPLICATED_DATA).text);
-        remedy_branch(f, "If not:");
     }
+    remedy_begin_takeover(f);
+    remedy_add(f, "Run `crm_standby -D -N %s`.", shell_word(own->name).text);
 }

@@ -22,7 +22,7 @@ void start_order_say(const struct facts *facts, struct finding *f);
 /* Writes the finding's short texts, for a notification. */
 void start_order_say_briefly(const struct facts *facts, struct finding *f);
 
-/* Returns whether an old copy could be promoted, and this node does not know which nodes are stale. */
+/* Returns whether an old copy could be promoted, and this node does not know which copies are old. */
 bool start_order_is_unknown(const struct facts *facts);
 
 /* ---- a node on which something is stopped ---- */
@@ -47,21 +47,24 @@ bool start_order_suspects(const struct facts *facts, const struct node_facts *no
 enum rejoin {
     REJOIN_NOW,
     REJOIN_FIRST, /* the node was the last primary, and this side has to stay idle until it is back */
-    REJOIN_LATER  /* the node has to stay out, because the services have not fully started */
+    /* In the remaining cases, the node has to stay out. */
+    REJOIN_LATER,       /* the services have not fully started */
+    REJOIN_AFTER_SAVING /* this side goes on without the node's writes, which its return would destroy */
 };
 
 enum rejoin start_order_of(const struct facts *facts, const struct node_facts *node);
 
-/* Returns whether that is REJOIN_LATER for any missing node. */
+/* Returns whether any missing node has to stay out, for one of those reasons or until it is fenced. */
 bool start_order_holds_any_back(const struct facts *facts);
 
-/* These add the advice for REJOIN_FIRST and for REJOIN_LATER. The node is the finding's subject. */
-void start_order_say_come_first(const struct facts *facts, struct finding *f);
-void start_order_say_stay_out(const struct facts *facts, struct finding *f);
+/* Lists the missing nodes for which that is REJOIN_FIRST. */
+struct words start_order_awaited(const struct facts *facts);
 
 /*
- * Adds the condition, if there is one, for the caller's next advice, which lets Pacemaker promote a member.
+ * These add the advice for REJOIN_FIRST and for REJOIN_LATER. The node is the finding's subject. For
+ * REJOIN_FIRST, this is only how to go on without the node, and guard.h puts the rest before it.
  */
-void start_order_say_before_takeover(const struct facts *facts, struct finding *f);
+void start_order_say_come_first(const struct facts *facts, struct finding *f);
+void start_order_say_stay_out(const struct facts *facts, struct finding *f);
 
 #endif

@@ -18,6 +18,7 @@
 
 /* The parts of the steps. */
 struct way_out {
+    const char *current_ids;
     struct words current, stale;
     struct words units;
     bool has_pacemaker;
@@ -47,10 +48,10 @@ struct words way_out_units(const struct facts *facts)
 
 /* ---- the two branches ---- */
 
-static void say_enable(const struct way_out *way, struct finding *f)
+static void say_enable(const struct way_out *way, const char *nodes, struct finding *f)
 {
     remedy_step(f, "If the cluster should start at boot, run `systemctl enable %s` on %s.", way->units.text,
-                way->stale.text);
+                nodes);
 }
 
 /*
@@ -58,7 +59,8 @@ static void say_enable(const struct way_out *way, struct finding *f)
  * current node fences the stale one when it starts. The stale node would then boot and rejoin. The sync makes
  * sure that the change survives if fencing cuts the power.
  *
- * Only a current node's own log can show that it was idle while a stale node was the primary.
+ * Only a current node's own log can show that it was idle while a stale node was the primary. The search for
+ * the last primary disables the units on the current nodes too, so the last step is for every node.
  */
 static void say_safe_steps(const struct way_out *way, struct finding *f)
 {
@@ -73,51 +75,68 @@ static void say_safe_steps(const struct way_out *way, struct finding *f)
     if (way->current.count > 1)
         SAY(f->remedy.text, " If those nodes do not reach each other, fix the network.");
     if (way->has_pacemaker)
-        SAY(f->remedy.text, " Repair any failure in `crm_mon -1rf`.");
+        SAY(f->remedy.text, " Repair failures in `crm_mon -1rf`.");
     remedy_step(
         f,
         "If %s crashed as the primary, save its data, check the data on %s, and only then rebuild its copy.",
         way->stale.count == 1 ? stale : "a stale node", current);
     remedy_step(f, "On %s, run `systemctl start %s`.", stale, units);
-    say_enable(way, f);
+    say_enable(way, "every node", f);
 }
 
 /*
  * This branch must also work if the safe steps were not taken. Pacemaker then still runs, and without quorum
  * it may fence its own node at each boot, before the command can be typed. So it stays out until the end.
  */
-static void say_how_to_give_up(const struct facts *facts, const struct way_out *way, struct finding *f)
+static void say_steps_to_give_up(const struct facts *facts, const struct way_out *way, struct finding *f)
 {
-    const char *ids = fields_find(stale_record(facts), "current"), *stale = way->stale.text;
-    bool is_one = way->current.count == 1;
+    const char *stale = way->stale.text;
 
-    remedy_branch(f, "\nIf %s %s known to be dead, you can give up %s writes:", way->current.text,
-                  is_one ? "is" : "are", is_one ? "its" : "their");
-    remedy_step(f, "See for yourself %s off.", is_one ? "it is" : "each of them is");
+    remedy_step(f, "See for yourself that %s off.", way->current.count == 1 ? "it is" : "each of them is");
     if (way->has_pacemaker)
         remedy_step(f, "On %s, run `systemctl disable pacemaker && sync && systemctl stop pacemaker`.",
                     stale);
     remedy_step(f, "On %s, run `systemctl start %s`.", stale, quorum_units(facts));
     remedy_step(f, "On %s, run `%s`.", way->stale.count == 1 ? stale : "one of those nodes",
-                rescue_command_for(events_nodes(facts), ids).text);
+                rescue_command_for(events_nodes(facts), way->current_ids).text);
     if (way->has_pacemaker)
         remedy_step(f, "On %s, run `systemctl start pacemaker`.", stale);
-    say_enable(way, f);
+    say_enable(way, stale, f);
+}
+
+/* A primary that has crashed cannot follow its successor. Under PAF, it is then fenced again at each boot. */
+static void say_steps_to_rebuild(const struct way_out *way, struct finding *f)
+{
+    const char *newer = way->current.text;
+
+    remedy_branch(f, "Keep the cluster on %s down until step 4 below, as %s describes:", newer,
+                  words_guide(GUIDE_REPLICATED_DATA).text);
+    remedy_step(f, "Save the replicated data and the configuration on %s.", newer);
+    remedy_step(f, "Compare that copy with this side's, and recover the writes that you need.");
+    remedy_step(f, "If it is the copy of a primary that crashed, rebuild it from this side's.");
+    remedy_step(f, "Once the services have fully started here, start the cluster on %s.", newer);
+    say_enable(way, newer, f);
 }
 
 /* ---- the whole ---- */
 
-static void name_sides(const struct facts *facts, struct way_out *way, struct finding *f)
+/* `fields` has the current nodes under `key`. All other nodes are stale. */
+static struct way_out name_parts(const struct facts *facts, const char *fields, const char *key,
+                                 struct finding *f)
 {
     const struct core_facts *core = events_nodes(facts);
-    struct full_list current = words_all_in_field(core, stale_record(facts), "current"), stale = {0};
+    struct full_list current = words_all_in_field(core, fields, key), stale = {0};
+    struct way_out way = {.current_ids = fields_find(fields, key),
+                          .units = way_out_units(facts),
+                          .has_pacemaker = way_out_has_pacemaker(facts)};
 
     for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
-        if (node->is_configured && stale_is_node(facts, node->id))
+        if (node->is_configured && !fields_has_id(fields, key, node->id))
             words_full_list_add(&stale, node->id, node->name);
     }
-    way->current = remedy_name_nodes(f, &current, "the current nodes");
-    way->stale = remedy_name_nodes(f, &stale, "the stale nodes");
+    way.current = remedy_name_nodes(f, &current, "the current nodes");
+    way.stale = remedy_name_nodes(f, &stale, "the stale nodes");
+    return way;
 }
 
 static bool current_node_runs(const struct facts *facts)
@@ -135,11 +154,9 @@ static bool current_node_runs(const struct facts *facts)
 
 void way_out_say(const struct facts *facts, struct finding *f)
 {
-    struct way_out way = {.units = way_out_units(facts), .has_pacemaker = way_out_has_pacemaker(facts)};
-    bool may_be_dead = !current_node_runs(facts), is_one;
+    const struct way_out way = name_parts(facts, stale_record(facts), "current", f);
+    bool may_be_dead = !current_node_runs(facts), is_one = way.current.count == 1;
 
-    name_sides(facts, &way, f);
-    is_one = way.current.count == 1;
     if (may_be_dead)
         remedy_branch(f,
                       "Unless %s %s known to be dead, %s must start first, or an old copy may be promoted.",
@@ -153,8 +170,36 @@ void way_out_say(const struct facts *facts, struct finding *f)
     else
         remedy_add(f, "Otherwise:");
     say_safe_steps(&way, f);
-    if (may_be_dead)
-        say_how_to_give_up(facts, &way, f);
+    if (!may_be_dead)
+        return;
+    remedy_branch(f, "\nIf %s %s known to be dead, you can give up %s writes:", way.current.text,
+                  is_one ? "is" : "are", is_one ? "its" : "their");
+    say_steps_to_give_up(facts, &way, f);
+}
+
+/* Returns whether the steps that follow confirm-off may be outstanding. Only a wait leads to those. */
+static bool may_be_giving_up(const struct facts *facts)
+{
+    return stale_rule_is_wanted(facts) &&
+           (facts->services.is_stopped || facts->pacemaker_is_manual || facts->core_is_manual);
+}
+
+void way_out_say_rest(const struct facts *facts, struct finding *f)
+{
+    char newer[FIELDS_SIZE] = "";
+    struct way_out way;
+
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        if (stale_is_newer(facts, &facts->core.nodes[i]))
+            fields_add_id(newer, "nodes", facts->core.nodes[i].id);
+    }
+    way = name_parts(facts, newer, "nodes", f);
+    if (may_be_giving_up(facts)) {
+        remedy_branch(f, "Keep %s out. If you have given up %s writes, go on with step %d of this list:",
+                      way.current.text, way.current.count == 1 ? "its" : "their", way.has_pacemaker ? 5 : 4);
+        say_steps_to_give_up(facts, &way, f);
+    }
+    say_steps_to_rebuild(&way, f);
 }
 
 void way_out_say_keep_out(const struct facts *facts, struct finding *f)

@@ -16,6 +16,12 @@ struct words way_out_units(const struct facts *facts);
 /* Adds the choice and the steps to the remedy. stale_record() must name the current nodes. */
 void way_out_say(const struct facts *facts, struct finding *f);
 
+/*
+ * Adds what is left to do once this side has the vote, although missing nodes may have newer data. Until the
+ * steps for giving up their writes are done, those stay in the remedy, with the same numbers.
+ */
+void way_out_say_rest(const struct facts *facts, struct finding *f);
+
 /* Adds how to keep this node out for now, if it is not known whether it is stale. */
 void way_out_say_keep_out(const struct facts *facts, struct finding *f);
 

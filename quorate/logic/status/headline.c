@@ -104,6 +104,21 @@ static void say_outage(const struct findings *findings, struct words down, struc
     }
 }
 
+/* A stopped Pacemaker or a standby is not what has to be fixed, so the headline does not begin with it. */
+static void say_awaited(const struct facts *facts, const struct findings *findings, struct words awaited,
+                        struct headline *headline)
+{
+    bool is_down = outages_list(facts, STATES(SERVICE_DOWN)).count > 0;
+
+    headline->state = is_down ? HEADLINE_DOWN : HEADLINE_DEGRADED;
+    SAY(headline->text, "The services %s for the last %s, %s", is_down ? "are down, and wait" : "wait",
+        awaited.count == 1 ? "primary" : "primaries", awaited.text);
+    for (unsigned i = 0; i < findings->problems && i < HEADLINE_FINDINGS_MAX; i++) {
+        if (findings->list[i].check == CHECK_NODE_MISSING)
+            tell(findings, i, headline);
+    }
+}
+
 /* Returns whether the worst news is that nodes have left without a shutdown, and the arbiter saw no split. */
 static bool is_crash(const struct facts *facts, const struct findings *findings)
 {
@@ -154,6 +169,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     const struct node_facts *own = facts_node(core, core->own_id);
     const char *cluster = core->running.value[CONF_CLUSTER_NAME];
     struct words missing = words_missing(core), down = outages_list(facts, STATES(SERVICE_DOWN));
+    struct words awaited = start_order_awaited(facts);
 
     if (core->state == SOURCE_ABSENT) {
         headline->state = HEADLINE_DOWN;
@@ -168,6 +184,8 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     } else if (headline->countdown_s > 0) {
         say_countdown(facts, own != NULL ? own->name : "This node", headline);
         cover(findings, CHECK_NODE_MISSING, headline);
+    } else if (awaited.count > 0) {
+        say_awaited(facts, findings, awaited, headline);
     } else if (down.count > 0) {
         say_outage(findings, down, headline);
     } else if (is_crash(facts, findings)) {

@@ -46,7 +46,7 @@ static bool has_missed(const struct facts *facts, const struct node_facts *node,
 {
     int64_t left_ms = events_missing_since_ms(facts->history, node->id);
 
-    if (left_ms == 0 || end_ms < left_ms || fields_has_id(facts->device.cause.line, "newer", node->id))
+    if (left_ms == 0 || end_ms < left_ms || stale_is_newer(facts, node))
         return false;
     return stale_is_node(facts, node->id) || services_quorum_since(facts) <= end_ms / 1000;
 }
@@ -111,7 +111,7 @@ static void count_reported(const struct facts *facts, struct tally *tally)
     for (uint32_t i = 0; i < report->summary_count; i++) {
         const struct service_summary *service = &report->summaries[i];
 
-        if (service->is_promotable || service->needs_promotion || stale_roles_are_hidden(facts))
+        if (service_has_roles(service) || stale_roles_are_hidden(facts))
             count_service(facts, service_history_find(facts->service_history, service->name), tally);
     }
 }
@@ -142,18 +142,65 @@ static void count_logged(const struct facts *facts, struct tally *tally)
 
 /* ---- this side ---- */
 
+static bool is_unseen(const struct facts *facts)
+{
+    const struct services_report *report = &facts->services;
+
+    for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
+        if (one->cause == CAUSE_NO_MANAGER)
+            return false;
+    }
+    return report->is_stopped && facts_count_nodes(&facts->core, facts_is_member) > 1;
+}
+
+/* If Pacemaker answers, and calls its own node offline, it is starting, and will not stay idle. */
+static bool is_member_idle(const struct facts *facts, const struct node_facts *node)
+{
+    const struct services_node *place = services_node(facts, node);
+
+    if (place == NULL)
+        return false;
+    return place->reason == REASON_STANDBY ||
+           (place->reason == REASON_STOPPED && node->id != facts->core.own_id);
+}
+
 static bool is_idle(const struct facts *facts)
 {
     if (facts->core.state == SOURCE_ABSENT || facts->services.is_stopped)
-        return true;
+        return !is_unseen(facts);
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
-        const struct services_node *place = services_node(facts, &facts->core.nodes[i]);
-
-        if (facts->core.nodes[i].is_member &&
-            (place == NULL || (place->reason != REASON_STANDBY && place->reason != REASON_STOPPED)))
+        if (facts->core.nodes[i].is_member && !is_member_idle(facts, &facts->core.nodes[i]))
             return false;
     }
     return true;
+}
+
+/* Returns whether a replica is banned. Pacemaker shows that until it notices the loss of the primary. */
+static bool has_banned_replica(const struct services_report *report, const struct service_summary *service)
+{
+    for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
+        if (one->cause == CAUSE_BANNED && strcmp(one->name, service->name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Returns whether the service gets no primary without the administrator's help. A failed fencing alone does
+ * not count, if a replica is running or may be: that failover is only delayed.
+ */
+static bool needs_help(const struct facts *facts, const struct service_summary *service)
+{
+    const struct service *issue = service_issue(&facts->services, service);
+
+    if (!service_has_roles(service))
+        return stale_roles_are_hidden(facts) && issue != NULL && service_is_given_up(issue) &&
+               issue->cause != CAUSE_UNFENCED;
+    if (issue == NULL)
+        return services_present_nodes(facts, service) == 0 && has_banned_replica(&facts->services, service);
+    if (issue->cause == CAUSE_UNFENCED)
+        return !issue->is_promoted;
+    return !service_is_pending(issue) || service->keeps_failing;
 }
 
 /* Returns whether a member is available, and Pacemaker has not given up on promoting one. */
@@ -161,9 +208,8 @@ static bool is_taking_over(const struct facts *facts)
 {
     const struct services_report *report = &facts->services;
 
-    for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
-        if (service_is_given_up(one) && one->cause != CAUSE_UNFENCED &&
-            (one->is_promoted || stale_roles_are_hidden(facts)))
+    for (uint32_t i = 0; i < report->summary_count; i++) {
+        if (needs_help(facts, &report->summaries[i]))
             return false;
     }
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
@@ -187,7 +233,7 @@ static enum primary_place decide(const struct facts *facts, const struct tally *
 struct last_primary last_primary_find(const struct facts *facts)
 {
     const struct service_history *log = facts->service_history;
-    struct tally tally = {.result.is_side_idle = is_idle(facts)};
+    struct tally tally = {.result = {.is_side_idle = is_idle(facts), .is_side_unseen = is_unseen(facts)}};
 
     /* If nothing writes the log while corosync runs, it may be months old. */
     if (log == NULL || facts->history == NULL || events_nodes(facts)->own_id == 0 ||
@@ -200,4 +246,12 @@ struct last_primary last_primary_find(const struct facts *facts)
     tally.result.place = decide(facts, &tally);
     tally.result.names = words_chosen(events_nodes(facts), tally.result.is_node, "and");
     return tally.result;
+}
+
+struct words last_primary_describe(const struct last_primary *last)
+{
+    struct words clause = last->names;
+
+    SAY(clause.text, clause.count == 1 ? " was the last primary" : " were the last primaries");
+    return clause;
 }

@@ -26,12 +26,20 @@ struct last_primary {
     /* The missing nodes that were the last primary of some service, by index in events_nodes(). */
     bool is_node[FACTS_NODES_MAX];
     struct words names;
-    bool is_side_idle; /* all members are in standby, or this node runs no Pacemaker */
+    bool is_side_idle; /* all members are in standby, or run no Pacemaker */
+    /* This node runs no Pacemaker, so it cannot see whether the other members run the services. */
+    bool is_side_unseen;
 };
 
 /* Returns whether an old copy could be promoted, and this node is apart from others, or stopped. */
 bool last_primary_matters(const struct facts *facts);
 
 struct last_primary last_primary_find(const struct facts *facts);
+
+/* Returns a clause such as "n2 was the last primary". */
+struct words last_primary_describe(const struct last_primary *last);
+
+/* A clause for a format, whose argument is the path of GUIDE_REPLICATED_DATA. */
+#define LAST_PRIMARY_FIND "see \"Find the last primary\" in %s"
 
 #endif

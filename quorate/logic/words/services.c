@@ -108,7 +108,7 @@ static bool is_replica(const struct services_report *report, const struct servic
     bool is_started = instance->state == INSTANCE_RUNNING || instance->state == INSTANCE_UNPROVEN ||
                       instance->state == INSTANCE_UNMONITORED;
 
-    if (!service->is_promotable && !service->needs_promotion)
+    if (!service_has_roles(service))
         return false;
     /* A bundle has several instances on a node, of which only one is promoted. */
     for (const struct service *one = report->services; one < report->services + report->service_count;

@@ -42,6 +42,23 @@ bool stale_is_node(const struct facts *facts, uint32_t id)
            !fields_has_id(stale_record(facts), "current", id);
 }
 
+bool stale_is_newer(const struct facts *facts, const struct node_facts *node)
+{
+    return !node->is_member && fields_has_id(facts->device.cause.line, "newer", node->id);
+}
+
+struct full_list stale_newer_nodes(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+    struct full_list newer = {0};
+
+    for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
+        if (stale_is_newer(facts, node))
+            words_full_list_add(&newer, node->id, node->name);
+    }
+    return newer;
+}
+
 bool stale_has_hidden_copies(const struct facts *facts)
 {
     const struct services_report *report = &facts->services;

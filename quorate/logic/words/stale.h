@@ -21,6 +21,12 @@ const char *stale_record(const struct facts *facts);
 /* Returns whether a node is stale by that record. */
 bool stale_is_node(const struct facts *facts, uint32_t id);
 
+/* Returns whether a node is missing, and this side has got the vote although that node had quorum before. */
+bool stale_is_newer(const struct facts *facts, const struct node_facts *node);
+
+/* Lists the nodes for which that is true. */
+struct full_list stale_newer_nodes(const struct facts *facts);
+
 /*
  * Returns whether the administrator has set `stale_node: wait` for services of Pacemaker that are not
  * promotable. The guide asks for that if the probe cannot see that data is replicated, as with DRBD behind

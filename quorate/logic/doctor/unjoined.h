@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Members of the ring that have not joined the resource manager. Does no I/O.
+ *
+ * With fencing, Pacemaker starts nothing while it waits for such a node, because the services might run
+ * there. That happens if the node's Pacemaker is stopped, unless this one has seen it stop.
+ */
+#ifndef QUORATE_QUORATE_LOGIC_DOCTOR_UNJOINED_H
+#define QUORATE_QUORATE_LOGIC_DOCTOR_UNJOINED_H
+
+#include "quorate/logic/doctor/finding.h"
+
+/* Returns whether the resource manager may be running on the node, although this node's does not know it. */
+bool unjoined_may_be_joining(const struct facts *facts, const struct node_facts *node);
+
+/* Returns whether Pacemaker waits for this other member. */
+bool unjoined_is_awaited(const struct facts *facts, const struct node_facts *node);
+
+/* Returns whether it does, although that member has had the time to join. */
+bool unjoined_blocks(const struct facts *facts, const struct node_facts *node);
+
+/* Lists the members for which that is true. */
+struct words unjoined_nodes(const struct facts *facts);
+
+/* Returns whether there are such nodes, and their joining may get an old copy promoted, or into use. */
+bool unjoined_order_matters(const struct facts *facts);
+
+/* Adds how to get those nodes to join. The finding's subject is one of them. */
+void unjoined_say(const struct facts *facts, struct finding *f);
+
+#endif
