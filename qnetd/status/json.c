@@ -534,6 +534,8 @@ static json_t *overview_cause(const struct status_source *source, const struct c
         fields_add(cause, "%s", cluster->verdict.cause);
     if ((cluster_refuses_stale(cluster) || cluster->winner.count == 0) && !cluster->waits_for_data)
         cluster_add_current(cluster, cause);
+    if (cluster_refuses_stale(cluster))
+        fields_add(cause, "stale_node=wait");
     if (end_ms == ARBITER_NEVER && cluster->waits_for != 0)
         fields_add(cause, "left_s=%u", WIRE_FOREVER_S);
     if (end_ms != ARBITER_NEVER && end_ms > source->now_ms)
@@ -542,15 +544,17 @@ static json_t *overview_cause(const struct status_source *source, const struct c
 }
 
 /*
- * Returns the cause for a cluster without connections. It lists the nodes that have the latest data, and is
- * null if no node is stale.
+ * Returns the cause for a cluster without connections. It says whether stale nodes wait and, if there are
+ * any, lists the current nodes.
  */
 static json_t *vanished_cause(const struct agreement *agreement)
 {
     char cause[FIELDS_SIZE] = "";
 
+    if (agreement != NULL && agreement->stale_waits)
+        fields_add(cause, "stale_node=wait");
     if (agreement == NULL || node_set_is_subset(&agreement->nodes, &agreement->freshness.current))
-        return json_null();
+        return text_or_null(cause);
     for (uint32_t i = 0; i < agreement->freshness.current.count; i++)
         fields_add_id(cause, "current", agreement->freshness.current.ids[i]);
     return text_or_null(cause);

@@ -110,6 +110,21 @@ static void say_where_it_listens(const struct arbiter_facts *arbiter, struct fin
 }
 
 /*
+ * Returns whether the order of starts may matter, although no node is stale. The cluster has replicated data,
+ * and a node can have had quorum without a replica. Also, a node becomes stale only some seconds after it
+ * has left.
+ */
+static bool may_hide_old_copy(const struct cluster_facts *cluster)
+{
+    return fields_is(cluster->cause.line, "stale_node", "wait") && served_current(cluster).count == 0;
+}
+
+static bool order_matters(const struct cluster_facts *cluster)
+{
+    return served_current(cluster).count > 0 || may_hide_old_copy(cluster);
+}
+
+/*
  * The order matters: nodes that start together have quorum without the arbiter's vote, and the resource
  * manager may then promote a stale node. The text does not promise that the first node has the latest data,
  * because the arbiter knows only who had quorum.
@@ -147,6 +162,12 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
     }
     if (current.count > 0) {
         say_start_order(f->subject.cluster, f);
+    } else if (may_hide_old_copy(f->subject.cluster)) {
+        SAY(f->short_remedy, "Before you start a node, run `quorate` here.");
+        remedy_add(f,
+                   "If a node may have had no working replica when the cluster stopped, as in standby or "
+                   "without Pacemaker, first read %s. Otherwise start the nodes of %s.",
+                   words_guide(GUIDE_REPLICATED_DATA).text, name.text);
     } else if (is_shut_down) {
         SAY(f->short_remedy, "Start its nodes when you need it again.");
         remedy_add(f, "Start its nodes.");
@@ -193,7 +214,7 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
     SAY(f->what, "In cluster %s, no connected node has this arbiter's vote.", name.text);
     served_reason(cluster, reason, sizeof(reason));
     words_continue(f->evidence, sizeof(f->evidence), reason);
-    if (served_current(cluster).count > 0 && cluster->cause.rule != RULE_DISPUTED) {
+    if (order_matters(cluster) && cluster->cause.rule != RULE_DISPUTED) {
         SAY(f->short_remedy, "Run `quorate` on a running node before you start another.");
         remedy_add(f, "Before you start another node, run `quorate` on one that is connected. It says how to "
                       "go on without losing data.");
@@ -226,7 +247,7 @@ bool check_clusters_split(const struct facts *facts, struct finding *f)
         say_how_to_move_vote(served_winners(cluster), newer, served_current(cluster).count > 0, f);
         remedy_add(
             f, "In any case, save the data of both sides. Only then repair the network between the nodes.");
-    } else if (served_current(cluster).count > 0) {
+    } else if (order_matters(cluster)) {
         SAY(f->short_remedy, "Before you repair the network, run `quorate` on %s.",
             served_voting(cluster).text);
         remedy_add(f, "%s It says when that is safe.", f->short_remedy);
@@ -260,7 +281,7 @@ static bool say_when_to_start(const struct cluster_facts *cluster, struct findin
 
     if (has_absent(cluster, "newer", true))
         SAY(f->short_remedy, "The data on %s may be newer. ", absent.text);
-    else if (!has_absent(cluster, "current", false))
+    else if (!has_absent(cluster, "current", false) && !(may_hide_old_copy(cluster) && absent.count > 0))
         return false;
     SAY(f->short_remedy, "Before you start %s, run `quorate` on %s.", absent.text, voting.text);
     remedy_add(f, "%s It says when that is safe.", f->short_remedy);
