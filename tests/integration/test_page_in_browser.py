@@ -188,6 +188,24 @@ def test_page_folds__stay_as_the_reader_left_them_and_hide_no_focus(lab):
         assert (page.focused(), page.selected()) == ("Copy fix p", "Details of p")
 
 
+def test_page_steps__keep_focus_and_selection_when_another_finding_takes_them_over(lab):
+    cause = "vote=withheld peers=2 left_s=4294967295 wait=stale current=2"
+    stale = ['probe "manager": "Pacemaker", "promotable": true', "missing n2", f"event -9s vote 0 {cause}"]
+    waiting = _status(*stale, f"no-vote {cause}")
+    stopped = _status(*stale, "corosync absent")
+    confirmed = _status(*stale, "pacemaker_is_manual = yes", "device.cause = vote=granted winners=1 newer=2")
+    with _open(lab, waiting) as page:
+        for status, name, command, words in (
+            (stopped, "corosync", "systemctl stop corosync corosync-qdevice pacemaker", "Switch n2 on"),
+            (confirmed, "may_be_stale", "quorate confirm-off n2", "See for yourself"),
+        ):
+            page.focus_copy(command)
+            page.select("#remedy", words)
+            page.show(status)
+            assert page.on("#remedy li", "it.dataset.key") == name
+            assert (page.focused(), page.selected()) == (f"Copy {command}", words)
+
+
 def test_page_ticking_text__keeps_a_selection_beside_the_number(lab):
     status = _status()
     finding = _finding("a", "problem")
