@@ -9,7 +9,6 @@ that tests the default.
 
 import argparse
 import dataclasses
-import datetime
 import functools
 import math
 import os
@@ -22,7 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integratio
 sys.dont_write_bytecode = True
 
 from lab import admin, guides, isolate, runner
-from lab.database import CLIENT_ADDRESS, CLIENT_NET
+from lab.database import CLIENT_ADDRESS, CLIENT_NET, Database
 from lab.postgres import Postgres
 from lab.programs import QUICK_START
 from lab.redis import Redis
@@ -110,25 +109,6 @@ def keep_out(database, i):
     database.stop_units(i)
 
 
-def logged_at(line):
-    """The time of a line of Pacemaker's log, which has no year."""
-    now = datetime.datetime.now()
-    year = now.year - 1 if line.startswith("Dec") and now.month == 1 else now.year
-    return datetime.datetime.strptime(f"{year} {' '.join(line.split()[:3])}", "%Y %b %d %H:%M:%S.%f")
-
-
-def find_last_primary(database):
-    """Run the guide's command on both nodes, and return the node with the latest promotion. There must be no doubt."""
-    starts, promotions = [], []
-    for i, node in database.nodes.items():
-        first, *lines = node.host.run(["/usr/bin/sh", "-c", guides.promotions_script()], ok=True).out.splitlines()
-        starts.append(logged_at(first))
-        promotions += [(logged_at(line), i, line) for line in lines]
-    at, i, line = max(promotions)
-    assert f"on n{i}: ok" in line and max(starts) < at, f"the logs begin at {starts}, and have {promotions}"
-    return i
-
-
 def compare_copies(database):
     """Return the node whose copy has the latest row."""
     return max(database.nodes, key=lambda i: max(database.rows_of_duplicate(i)))
@@ -148,7 +128,7 @@ def start_in_order(database, last, other_has_crashed=False):
     other = 3 - last
     if is_ours(database):
         wait_says(database.lab.the_arbiter, f"start n{last} first")
-        assert find_last_primary(database) == last, f"the logs would allow n{other} to start first"
+        assert database.find_last_primary() == last, f"the logs would allow n{other} to start first"
     database.boot(last)
     database.wait_promoted(last)
     if other_has_crashed:
@@ -242,7 +222,7 @@ def boot_unplugged(database, i):
     database.broken.clear()
 
 
-def idle_node_stops_last(database, choose_first=find_last_primary):
+def idle_node_stops_last(database, choose_first=Database.find_last_primary):
     """n1 runs nothing while n2 writes, and yet has quorum last. With upstream, the script starts it first."""
     database.wait_promoted(2)
     database.wait(20)
@@ -287,7 +267,7 @@ def switched_by_hand(database):
     database.switch_by_hand(2)
     database.set_standby(1, True)
     database.wait_promoted(2)
-    assert find_last_primary(database) == 1, "the switch was logged"
+    assert database.find_last_primary() == 1, "the switch was logged"
     idle_node_stops_last(database, compare_copies)
     database.set_standby(1, False)
     if is_ours(database):
@@ -302,7 +282,7 @@ def nobody_is_named(database):
         database.power_off(i)
     if is_ours(database):
         assert "had quorum last" not in wait_says(database.lab.the_arbiter, "is not connected")
-    first = find_last_primary(database)
+    first = database.find_last_primary()
     database.boot(first)
     database.wait_promoted(first)
     database.boot(3 - first)

@@ -8,6 +8,7 @@ The client has a network of its own. Fencing is a real power cycle, which the la
 from __future__ import annotations
 
 import abc
+import datetime
 import itertools
 import pathlib
 import re
@@ -15,7 +16,7 @@ import signal
 import time
 from collections.abc import Callable, Sequence
 
-from . import our_device, pacemaker
+from . import guides, our_device, pacemaker
 from .cluster import Cluster, Node
 from .net import Wires
 from .services import PRIMARY, WAIT_S
@@ -32,11 +33,20 @@ _ASK_FOR_FENCING = """sed -n s/^nodename=n//p /run/fence_lab.log | tail -n 1 >/v
 mv /var/log/victim /var/log/fence; while [ -e /var/log/fence ]; do sleep 0.1; done"""
 
 
+def _logged_at(line: str) -> datetime.datetime:
+    """The time of a line of Pacemaker's log, which has no year."""
+    now = datetime.datetime.now()
+    year = now.year - 1 if line.startswith("Dec") and now.month == 1 else now.year
+    return datetime.datetime.strptime(f"{year} {' '.join(line.split()[:3])}", "%Y %b %d %H:%M:%S.%f")
+
+
 class Database(abc.ABC):
     """Returns when the primary is on node `primary`, and the other node could take over."""
 
     KIND: str
     """The name of the database for database_client.py, and of its code block in the guide."""
+    ADDRESS = ""
+    """The client connects to this address. Without one, it tries all nodes."""
 
     def __init__(self, cluster: Cluster, primary: int, resources: str = "", constraints: str = "") -> None:
         self.lab, self.cluster, self.nodes = cluster.lab, cluster, cluster.nodes
@@ -55,7 +65,7 @@ class Database(abc.ABC):
             self.lab.wires.plug(node.host, CLIENT_NET, node.id)
             self.start_manager(node, cib)
         script = pathlib.Path(__file__).with_name("database_client.py")
-        hosts = ",".join(Wires.address(CLIENT_NET, i) for i in self.nodes)
+        hosts = self.ADDRESS or ",".join(Wires.address(CLIENT_NET, i) for i in self.nodes)
         self.client = self.lab.host("client", {CLIENT_NET: 100}).start(
             ["/usr/bin/python3", "-I", script, self.KIND, hosts]
         )
@@ -187,6 +197,18 @@ class Database(abc.ABC):
         )
         check(is_shown, f"crm_mon shows n{i} as promoted")
         host.run(["/usr/sbin/crm_resource", "--wait"], timeout_s=pacemaker.WAIT_S, ok=True)
+
+    def find_last_primary(self, before: datetime.datetime = datetime.datetime.max) -> int:
+        """Run the guide's command on both nodes, and return the one with the latest promotion. There must be no
+        doubt."""
+        starts, promotions = [], []
+        for i, node in self.nodes.items():
+            first, *lines = node.host.run(["/usr/bin/sh", "-c", guides.promotions_script()], ok=True).out.splitlines()
+            starts.append(_logged_at(first))
+            promotions += [(_logged_at(line), i, line) for line in lines]
+        at, i, line = max(one for one in promotions if one[0] < before)
+        assert f"on n{i}: ok" in line and max(starts) < at, f"the logs begin at {starts}, and have {promotions}"
+        return i
 
     # ---- what the client has seen ----
 

@@ -29,18 +29,24 @@ class Redis(Database):
     """The agent's promotion scores depend on the number of clients, so a constraint makes the roles predictable."""
 
     KIND = "redis"
+    MORE_SETTINGS = ""
 
-    def __init__(self, cluster: Cluster, primary: int) -> None:
-        super().__init__(cluster, primary, constraints=_PREFERENCE.format(primary))
+    def __init__(self, cluster: Cluster, primary: int, resources: str = "", constraints: str = "") -> None:
+        super().__init__(cluster, primary, resources, constraints + _PREFERENCE.format(primary))
         # The primary gets the agent's score for a former primary. Once it has stopped, the other node keeps the role.
         pacemaker.tool(self.nodes[primary], "crm_attribute", "-l", "reboot", "-n", "master-db", "-v", "1000")
         pacemaker.tool(self.nodes[primary], "crm_resource", "--wait")
-        pacemaker.tool(self.nodes[primary], "cibadmin", "--modify", "--xml-text", _PREFERENCE.format(3 - primary))
+        self.set_preference(3 - primary)
+
+    def set_preference(self, i: int) -> None:
+        """Pacemaker promotes this node if both have the same score."""
+        self.preferred = i
+        pacemaker.tool(self.nodes[i], "cibadmin", "--modify", "--xml-text", _PREFERENCE.format(i))
 
     def _create(self, primary: Node, standby: Node) -> str:
         for node in (primary, standby):
             node.host.path("lib", "redis").mkdir()
-            node.host.path("lib", "redis", "redis.conf").write_text(_SETTINGS)
+            node.host.path("lib", "redis", "redis.conf").write_text(_SETTINGS + self.MORE_SETTINGS)
         return _RESOURCE
 
     def _wait_ready(self, primary: Node, standby: Node) -> None:

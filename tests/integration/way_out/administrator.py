@@ -8,7 +8,7 @@ from lab import guides
 from lab.services import wait_says
 
 from . import orders
-from .site import UNITS, Site
+from .site import UNITS, PostgresSite
 
 WAIT_S = 240
 
@@ -102,7 +102,7 @@ class Administrator:
             site.rebuild(1)
         self.do(self.stale, advice, "systemctl start")
         self.do(self.stale, advice, "systemctl enable")
-        self.wait_until("all are healthy", lambda: not any(self.said.values()))
+        self.wait_until("all is back", lambda: site.has_all_services(2) and not any(self.said.values()))
         site.wait_replicating(1)
         lost, outage_s = site.damage()
         assert lost == in_flight and outage_s is not None
@@ -129,7 +129,7 @@ class Administrator:
 def make_stale(lab, nodes, has_crashed, **boot):
     """The odd nodes leave, and n2 takes over. Then all lose power, and only the stale nodes boot. Returns the
     administrator, and how many rows n2 has lacked since the failover, because they were in flight."""
-    site = Site(lab, nodes)
+    site = PostgresSite(lab, nodes)
     administrator = Administrator(site)
     wait_says(site.nodes[1], "gets no vote until it has rejoined")
     for i in administrator.stale:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Finds what a remedy tells the administrator to start without any condition. Pure.
+"""Finds what a remedy tells the administrator to start, or to let take over, without any condition. Pure.
 
 It reads the sentences, as a person would, and not the structure that the JSON has for the page."""
 
@@ -8,7 +8,12 @@ import typing
 
 _NODES = r"(?P<nodes>n\d(?:(?:, | and )n\d)*|(?:all|the|its|the missing) nodes|every node)"
 _UNITS = r"`(?P<command>systemctl (?:start|enable|restart) [^`]*(?:corosync|pacemaker)[^`]*)`"
-_COMMANDS = [rf"^On {_NODES}, run {_UNITS}", rf"^(?:Run|Here, run) {_UNITS}(?: on {_NODES})?"]
+_TAKEOVER = r"`(?P<command>crm_(?:standby -D|attribute -D -n maintenance|resource --cleanup)[^`]*)`"
+_COMMANDS = [
+    rf"^On {_NODES}, run {_UNITS}",
+    rf"^(?:Run|Here, run) {_UNITS}(?: on {_NODES})?",
+    rf"[Rr]un {_TAKEOVER}(?: on {_NODES})?",
+]
 _STARTS = [
     rf"(?:^Start|, so start) {_NODES}",
     rf"^Switch {_NODES} on",
@@ -16,7 +21,7 @@ _STARTS = [
     rf"^Check that {_NODES}(?: of \w+)? (?:is|are) switched on",
     rf"so {_NODES} may (?:start|rejoin)",
 ]
-_CONDITION = re.compile(r"(If|Only if|Unless|Once|Before|With|To|Otherwise|First|Wait)\b")
+_CONDITION = re.compile(r"(If|Only if|Unless|Once|Before|With|To(?! end)|Otherwise|First|Wait)\b")
 
 
 class Order(typing.NamedTuple):
@@ -28,9 +33,11 @@ class Order(typing.NamedTuple):
 
 
 def _unconditional_sentences(text):
-    """A condition holds for its sentence, for one that goes on with "Then", and for a list that it introduces."""
+    """A condition holds for its sentence, for one that goes on with "Then", and for a list that it introduces.
+    "If not:" begins the last branch."""
+    text = " ".join(text.split()).split("If not:")[0]
     is_conditional = in_conditional_list = is_step = False
-    for sentence in re.split(r"(?<=\.) (?=[A-Z\dn])|(?<=:) (?=1\. )", " ".join(text.split())):
+    for sentence in re.split(r"(?<=\.) (?=[A-Z\dn])|(?<=:) (?=1\. )", text):
         if re.fullmatch(r"\d+\.", sentence):
             in_conditional_list = is_conditional if sentence == "1." else in_conditional_list
             is_step = True

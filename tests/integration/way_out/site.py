@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""PostgreSQL on n1 and n2, whose nodes boot from their enabled units, with lab/systemctl.py in place of systemd."""
+"""A database on n1 and n2, and an address that follows its primary. The nodes boot from their enabled units, with
+lab/systemctl.py in place of systemd."""
 
 import json
 import shutil
@@ -7,16 +8,28 @@ import shutil
 from build_info import UPSTREAM
 from careless import site
 from lab import pacemaker, systemctl
+from lab.database import CLIENT_NET, Database
+from lab.net import Wires
 from lab.postgres import Postgres
+from lab.redis import Redis
 from lab.wait import check
 
 UNITS = "corosync corosync-qdevice pacemaker"
 _ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "LC_ALL": "C"}
 _COMMAND_S = 180
 
+_ADDRESS = Wires.address(CLIENT_NET, 50)
+_ADDRESS_RESOURCE = f"""<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2">
+<instance_attributes id="ip-attributes"><nvpair id="ip-ip" name="ip" value="{_ADDRESS}"/></instance_attributes>
+</primitive>"""
+_ADDRESS_FOLLOWS = """<rsc_colocation id="ip-with-db" rsc="ip" with-rsc="db-clone" with-rsc-role="Promoted"
+score="INFINITY"/><rsc_order id="ip-after-db" first="db-clone" first-action="promote" then="ip" then-action="start"/>"""
 
-class Site(Postgres):
+
+class Site(Database):
     """The first boot is the lab's usual one, with the primary on n1. Further nodes only vote."""
+
+    ADDRESS = _ADDRESS
 
     def __init__(self, lab, nodes):
         programs = lab.scratch / "programs"
@@ -29,7 +42,7 @@ class Site(Postgres):
             f'<rsc_location id="ban-{i}" rsc="db-clone" node="n{i}" score="-INFINITY" resource-discovery="never"/>'
             for i in range(3, nodes + 1)
         )
-        super().__init__(lab.cluster(nodes=nodes), 1, constraints=bans)
+        super().__init__(lab.cluster(nodes=nodes), 1, _ADDRESS_RESOURCE, _ADDRESS_FOLLOWS + bans)
         for name in site.OF_THE_LAB:  # the hosts share /etc/quorate
             self.nodes[1].host.run(["/usr/bin/quorate", "silence", name], ok=True)
         for node in self.nodes.values():
@@ -91,3 +104,36 @@ class Site(Postgres):
 
     def is_promoted(self, i):
         return self.is_on(i) and f"Promoted: [ n{i} ]" in self.nodes[i].host.run(["/usr/sbin/crm_mon", "-1"]).out
+
+    def prefer(self, i):
+        """From now on, Pacemaker leaves the primary on this node. Only Redis has a preference for the other one."""
+
+    def has_address(self, i):
+        return self.is_on(i) and f"{_ADDRESS}/" in self.nodes[i].host.run(["/usr/sbin/ip", "address"]).out
+
+    def has_all_services(self, i):
+        return self.is_promoted(i) and self.has_address(i) and self.serves()
+
+
+class PostgresSite(Site, Postgres):
+    BREAK_START = "echo nonsense >>/var/lib/postgresql/data/pg_hba.conf"
+    REPAIR_START = "sed -i /^nonsense/d /var/lib/postgresql/data/pg_hba.conf"
+
+    def stop_replica(self, i):
+        self._run(self.nodes[i], "pg_ctl", "stop", "-D", "/var/lib/postgresql/data", ok=True)
+
+
+class RedisSite(Site, Redis):
+    """Its agent waits for a start until that times out."""
+
+    _SET_TIMEOUT = """cibadmin --modify --xml-text '<op id="db-start" timeout="{}s"/>'"""
+    BREAK_START = f"echo nonsense >>/var/lib/redis/redis.conf && {_SET_TIMEOUT.format(3)}"
+    REPAIR_START = f"sed -i /^nonsense/d /var/lib/redis/redis.conf && {_SET_TIMEOUT.format(120)}"
+    MORE_SETTINGS = "appendonly yes\nappendfsync no\n"  # a host that loses power here keeps its page cache
+
+    def prefer(self, i):
+        if i != self.preferred:
+            self.set_preference(i)
+
+    def stop_replica(self, i):
+        self._ask(i, "SHUTDOWN")

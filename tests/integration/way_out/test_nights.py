@@ -7,12 +7,11 @@ import pytest
 
 from lab.services import wait_says
 
-from .administrator import Administrator, make_stale
-from .site import UNITS, Site
+from .administrator import make_stale
+from .idle import boot_from_units, withdraw, write_for_a_while
+from .site import UNITS, PostgresSite
 
 pytestmark = pytest.mark.soak
-
-CALLS_A_COPY_OLD = re.compile(r"n\d may have missed writes|n\d must stay out")
 
 
 @pytest.mark.parametrize("has_waited", [True, False], ids=["second_boot", "first_boot"])
@@ -32,49 +31,6 @@ def test_pair_with_queued_start__stale_node_stays_out(lab, has_waited):
     administrator.switch_on(2)
     administrator.wait_until("n2 is promoted", lambda: administrator.check_order("n2 is on") or site.is_promoted(2))
     administrator.finish(advice, False, in_flight)
-
-
-class Patcher(Administrator):
-    """n1 is the primary, and n2 has stopped taking services. The arbiter will take n2 for the current node."""
-
-    def check_order(self, cause):
-        assert not self.site.is_promoted(2), f"n2 is promoted, after {cause}"
-
-
-def boot_from_units(site, i):
-    """Afterwards, systemctl controls this replica's cluster, and its service log has the primary."""
-    site.shut_down(i)
-    site.boot(i)
-    site.wait_replicating(i)
-    wait_says(site.nodes[i], "is healthy")
-
-
-def withdraw(site, i, how):
-    site.run(i, "systemctl stop pacemaker" if how == "stopped" else f"crm_standby -N n{i} -v on && crm_resource --wait")
-
-
-def write_for_a_while(site):
-    assert site.wait(45, site.serves)
-    site.wait(3)
-
-
-@pytest.mark.parametrize("how", ["stopped", "standby"])
-def test_pair_with_idle_node__crashed_primary_comes_back_first(lab, how):
-    site = Site(lab, 2)
-    administrator = Patcher(site)
-    boot_from_units(site, 2)
-    withdraw(site, 2, how)
-    write_for_a_while(site)
-    site.power_off(1)
-    wait_says(site.nodes[2], "Other nodes get no vote until they have rejoined")
-
-    for remedy in [*site.ask(2).values(), *site.ask(None).values()]:
-        assert not CALLS_A_COPY_OLD.search(remedy), remedy
-    administrator.wait_until("n1 is the primary, and serves", lambda: site.is_promoted(1) and site.serves())
-    site.run(2, "systemctl start pacemaker" if how == "stopped" else "crm_standby -D -N n2")
-    administrator.wait_until("all are healthy", lambda: not any(administrator.said.values()))
-    site.wait_replicating(2)
-    assert site.damage()[0] == 0
 
 
 def current_node_has_booted(site):
@@ -131,7 +87,7 @@ def all_stop_and_replica_starts(site):
     ids=lambda value: getattr(value, "__name__", "says"),
 )
 def test_last_primary__decides_what_comes_first(lab, happen, first):
-    site = Site(lab, 2)
+    site = PostgresSite(lab, 2)
     boot_from_units(site, 2)
     here = happen(site)
     wait_says(site.nodes[here], "Other nodes get no vote until they have rejoined")

@@ -52,6 +52,9 @@ def test_reader_understands_the_orders_that_the_product_gives(beginning):
         ("Otherwise keep it out: 1. Switch n2 on. 2. Here, run `systemctl start pacemaker`.", 0),
         ("Do this: 1. Switch n2 on. 2. Here, run `systemctl start pacemaker`.", 2),
         ("If n2 is dead: 1. Wait. Switch n2 on.", 1),
+        ("Switch n2 on. If it is dead, wait. If not: Check the cable. Start n2.", 1),
+        ("To end the standby, run `crm_standby -D -N n1`.", 1),
+        ("If n2 is dead: To end the standby, run `crm_standby -D -N n1`.", 0),
     ],
 )
 def test_condition_covers_only_what_it_introduces(text, count):
