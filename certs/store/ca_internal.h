@@ -34,6 +34,9 @@ enum q_err ca_use_signer(struct certs_store *store, const struct store_entry *si
 /* Returns whether the entry is a server certificate with its key, under any nickname. */
 bool ca_is_server(const struct certs_store *store, const struct store_entry *entry);
 
+/* Returns whether the entry is the signing CA, or a copy with other dates. The store must trust a CA. */
+bool ca_is_current(const struct certs_store *store, const struct store_entry *entry);
+
 /* Returns whether the entry is a CA that a rollover replaces. The store must have a trusted CA. */
 bool ca_is_former(const struct certs_store *store, const struct store_entry *entry);
 

@@ -31,12 +31,18 @@ static bool can_sign(const struct certs_store *store, const struct store_entry *
     return entry != NULL && entry->is_ca && entry->has_key && !entry_has_nickname(entry, store->nickname);
 }
 
+/* Returns whether the entry's key has signed the arbiter's certificate. */
+static bool is_issuer(const struct certs_store *store, const struct store_entry *entry)
+{
+    X509 *own = store->material.own.cert;
+
+    return own != NULL && !certs_same(own, entry->cert) && certs_is_signed_by(own, entry->cert);
+}
+
 /* Rates a CA that can sign. A CA without a nickname of its own is a former one, and comes last. */
 static int rate_signer(const struct certs_store *store, const struct store_entry *entry)
 {
-    bool is_issuer = entry == entries_find_issuer(&store->entries, store->material.own.cert);
-
-    return 8 * entry->is_named + 4 * entry->is_trusted + 2 * is_issuer +
+    return 8 * entry->is_named + 4 * entry->is_trusted + 2 * is_issuer(store, entry) +
            entry_has_nickname(entry, CERTS_NICK_CA);
 }
 
@@ -45,7 +51,9 @@ const struct store_entry *ca_find_signer(const struct certs_store *store)
     const struct store_entry *best = NULL;
 
     EACH_ENTRY (entry, &store->entries) {
-        if (can_sign(store, entry) && (best == NULL || rate_signer(store, entry) > rate_signer(store, best)))
+        int lead = best != NULL ? rate_signer(store, entry) - rate_signer(store, best) : 0;
+
+        if (can_sign(store, entry) && (lead > 0 || (lead == 0 && entry_is_better(entry, best))))
             best = entry;
     }
     return best;
@@ -159,18 +167,22 @@ bool ca_is_server(const struct certs_store *store, const struct store_entry *ent
     return entry->has_key && !can_sign(store, entry);
 }
 
+bool ca_is_current(const struct certs_store *store, const struct store_entry *entry)
+{
+    const X509 *current = sk_X509_value(store->material.own.ca_certs, 0);
+
+    return EVP_PKEY_eq(X509_get0_pubkey(entry->cert), X509_get0_pubkey(current)) == 1;
+}
+
 bool ca_is_former(const struct certs_store *store, const struct store_entry *entry)
 {
-    const struct store_material *m = &store->material;
-
-    if (!entry->is_ca || certs_same(entry->cert, sk_X509_value(m->own.ca_certs, 0)))
+    if (!entry->is_ca || ca_is_current(store, entry))
         return false;
     /* An administrator's CA has a nickname. It counts only if it is merely a trusted copy. */
     if (entry->is_named && (entry->has_key || !entry->is_trusted))
         return false;
     return entry_has_common_name(entry, CERTS_CA_NAME) ||
-           entry_has_common_name(entry, store_ca_nickname(m)) ||
-           entry == entries_find_issuer(&store->entries, m->own.cert);
+           entry_has_common_name(entry, store_ca_nickname(&store->material)) || is_issuer(store, entry);
 }
 
 X509 *certs_ca_other_server(const struct certs_ca *ca, size_t index)

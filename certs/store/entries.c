@@ -68,23 +68,32 @@ const struct store_entry *entries_find(const struct store_entries *entries, cons
     return NULL;
 }
 
-const struct store_entry *entries_find_nickname(const struct store_entries *entries, const char *nickname)
+bool entry_is_better(const struct store_entry *a, const struct store_entry *b)
 {
-    EACH_ENTRY (entry, entries) {
-        if (entry_has_nickname(entry, nickname))
-            return entry;
-    }
-    return NULL;
+    if (b == NULL)
+        return true;
+    if (a->has_key != b->has_key)
+        return a->has_key;
+    return tls_has_better_dates(a->cert, b->cert);
 }
 
-/* Returns the CA that is more useful for signing. `best` may be NULL, and wins a tie. */
+/* Returns the CA that is more useful for signing. Trust counts before the dates. `best` may be NULL. */
 static const struct store_entry *better(const struct store_entry *best, const struct store_entry *other)
 {
-    if (best == NULL)
-        return other;
-    if (best->has_key != other->has_key)
-        return best->has_key ? best : other;
-    return other->is_trusted && !best->is_trusted ? other : best;
+    if (best != NULL && best->has_key == other->has_key && best->is_trusted != other->is_trusted)
+        return best->is_trusted ? best : other;
+    return entry_is_better(other, best) ? other : best;
+}
+
+const struct store_entry *entries_find_nickname(const struct store_entries *entries, const char *nickname)
+{
+    const struct store_entry *found = NULL;
+
+    EACH_ENTRY (entry, entries) {
+        if (entry_has_nickname(entry, nickname))
+            found = better(found, entry);
+    }
+    return found;
 }
 
 const struct store_entry *entries_find_issuer(const struct store_entries *entries, X509 *cert)

@@ -42,10 +42,17 @@ enum q_err entries_add(struct store_entries *entries, struct store_entry like, c
                        struct q_failure *why);
 void entries_fini(struct store_entries *entries);
 
-/* These return NULL if there is no such entry. `cert` may be NULL. */
+/* Returns whether `a` is preferable to `b`, which may be NULL: by its key, and then by its dates. */
+bool entry_is_better(const struct store_entry *a, const struct store_entry *b);
+
+/*
+ * These return NULL if there is no such entry. `cert` may be NULL. Several entries can match: a CA that was
+ * extended is there twice, with the same key. One with a key is preferred, then a trusted one, and then the
+ * one with the better dates.
+ */
 const struct store_entry *entries_find(const struct store_entries *entries, const X509 *cert);
 const struct store_entry *entries_find_nickname(const struct store_entries *entries, const char *nickname);
-/* Finds the CA that has signed `cert`, other than `cert` itself. One with a key is preferred. */
+/* Finds the CA that has signed `cert`, other than `cert` itself. */
 const struct store_entry *entries_find_issuer(const struct store_entries *entries, X509 *cert);
 /* Finds a CA by its nickname or else by its common name, which is all that PEM files and backups keep. */
 const struct store_entry *entries_find_ca(const struct store_entries *entries, const char *name);

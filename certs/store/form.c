@@ -11,6 +11,7 @@
 #include "certs/x509/encode.h"
 #include "common/base/shell_word.h"
 #include "common/base/text.h"
+#include "common/tls/peer_names.h"
 
 #define EXPORT_NAME_SIZE (NICKNAME_SIZE + sizeof(CERTS_EXPORTED_NAMED_CA("")))
 
@@ -214,9 +215,13 @@ const char *store_ca_nickname(const struct store_material *material)
 STACK_OF(X509) * store_exported(const struct store_material *material)
 {
     STACK_OF(X509) *list = sk_X509_dup(material->own.ca_certs);
+    X509 *own = material->own.cert;
 
-    for (int i = 1; material->own.cert != NULL && i < sk_X509_num(list); i++) {
-        if (certs_is_signed_by(material->own.cert, sk_X509_value(list, i)))
+    for (int i = 1; own != NULL && i < sk_X509_num(list); i++) {
+        const X509 *first = sk_X509_value(list, 0), *ca = sk_X509_value(list, i);
+
+        if (certs_is_signed_by(own, ca) &&
+            (!certs_is_signed_by(own, first) || tls_has_better_dates(ca, first)))
             sk_X509_unshift(list, sk_X509_delete(list, i)); /* cannot fail: the list does not grow */
     }
     return list;

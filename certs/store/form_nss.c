@@ -12,7 +12,6 @@
 #include <grp.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "certs/logic/name.h"
@@ -20,7 +19,6 @@
 #include "certs/store/form.h"
 #include "certs/store/nss_db.h"
 #include "common/tls/nss_objects.h"
-#include "common/tls/peer_names.h"
 
 /*
  * Detaches from the controlling terminal before root is dropped. Otherwise the unprivileged process could
@@ -61,26 +59,6 @@ static enum q_err become_database_user(const char *dir, enum certs_access access
 
 /* ---- reading ------------------------------------------------------------------------------------------- */
 
-static bool is_valid_now(const X509 *cert)
-{
-    return tls_time(X509_get0_notBefore(cert)) <= time(NULL) &&
-           time(NULL) <= tls_time(X509_get0_notAfter(cert));
-}
-
-/* Compares two certificates of one nickname as the daemons do: by key, then by validity, and then by age. */
-static bool is_better(const struct store_entry *a, const struct store_entry *b)
-{
-    int order;
-
-    if (b == NULL || a->has_key != b->has_key)
-        return b == NULL || a->has_key;
-    if (is_valid_now(a->cert) != is_valid_now(b->cert))
-        return is_valid_now(a->cert);
-    order = ASN1_TIME_compare(X509_get0_notBefore(a->cert), X509_get0_notBefore(b->cert));
-    return (order != 0 ? order
-                       : ASN1_TIME_compare(X509_get0_notAfter(a->cert), X509_get0_notAfter(b->cert))) > 0;
-}
-
 /*
  * Finds this host's certificate. One without its key is returned only if no nickname leads to a better one.
  */
@@ -90,7 +68,7 @@ static const struct store_entry *find_own(const struct certs_store *store)
 
     for (size_t i = 0; i < store->nicknames.count && (own == NULL || !own->has_key); i++) {
         EACH_ENTRY (entry, &store->entries) {
-            if (entry_has_nickname(entry, store->nicknames.names[i]) && is_better(entry, own))
+            if (entry_has_nickname(entry, store->nicknames.names[i]) && entry_is_better(entry, own))
                 own = entry;
         }
     }

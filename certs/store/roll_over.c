@@ -68,10 +68,13 @@ static bool stands_in_the_way(const struct certs_ca *a, const struct store_entry
 {
     const struct certs_store *store = &a->store;
 
-    if (!ca_is_server(store, entry))
-        return entry->has_key && entry->is_trusted && !ca_is_former(store, entry) &&
-               !certs_same(entry->cert, certs_ca_certificate(a));
-    return nicknames_have(&store->nicknames, entry->nickname) && !entry_has_nickname(entry, store->nickname);
+    if (ca_is_server(store, entry))
+        return nicknames_have(&store->nicknames, entry->nickname) &&
+               !entry_has_nickname(entry, store->nickname);
+    /* A copy of the signing CA is replaced with it, unless it has been given another nickname. */
+    if (ca_is_current(store, entry))
+        return entry->is_named && !entry_has_nickname(entry, store_ca_nickname(&store->material));
+    return entry->has_key && entry->is_trusted && !ca_is_former(store, entry);
 }
 
 enum q_err roll_over_check(const struct certs_ca *a, struct q_failure *why)

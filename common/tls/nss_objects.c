@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <openssl/err.h>
 #include <openssl/pkcs12.h>
 
 #include <cert.h>
@@ -24,6 +25,7 @@
 #include "common/base/array.h"
 #include "common/base/one_line.h"
 #include "common/base/text.h"
+#include "common/tls/peer_names.h"
 
 /*
  * Parameters for encrypting a key on its way into or out of NSS. The password is as random as an AES key, so
@@ -125,21 +127,17 @@ bool nss_log_in(PK11SlotInfo *slot, char *password)
     return opens_with(slot, one_line_password(password));
 }
 
-/* Returns whether certificate `a` is preferable to `b`: a valid one wins, and then the newer one. */
-static bool better(CERTCertificate *a, CERTCertificate *b)
+/* Returns whether certificate `a` is preferable to `b`, which may be NULL. A damaged one comes last. */
+static bool better(const CERTCertificate *a, const CERTCertificate *b)
 {
-    PRTime a_before = 0, a_after = 0, b_before = 0, b_after = 0;
-    bool a_valid, b_valid;
+    X509 *first = nss_to_x509(a);
+    X509 *second = b != NULL ? nss_to_x509(b) : NULL;
+    bool is_better = second == NULL || (first != NULL && tls_has_better_dates(first, second));
 
-    if (b == NULL)
-        return true;
-    a_valid = CERT_CheckCertValidTimes(a, PR_Now(), PR_FALSE) == secCertTimeValid;
-    b_valid = CERT_CheckCertValidTimes(b, PR_Now(), PR_FALSE) == secCertTimeValid;
-    if (a_valid != b_valid)
-        return a_valid;
-    CERT_GetCertTimes(a, &a_before, &a_after);
-    CERT_GetCertTimes(b, &b_before, &b_after);
-    return a_before != b_before ? a_before > b_before : a_after > b_after;
+    X509_free(first);
+    X509_free(second);
+    ERR_clear_error();
+    return is_better;
 }
 
 bool nss_find_with_key(const char *nickname, CERTCertificate **cert, SECKEYPrivateKey **key)

@@ -169,6 +169,23 @@ time_t tls_time(const ASN1_TIME *time)
     return timegm(&tm);
 }
 
+static bool is_valid_at(const X509 *cert, time_t now)
+{
+    return tls_time(X509_get0_notBefore(cert)) <= now && now <= tls_time(X509_get0_notAfter(cert));
+}
+
+bool tls_has_better_dates(const X509 *a, const X509 *b)
+{
+    time_t now = time(NULL);
+    time_t a_start = tls_time(X509_get0_notBefore(a)), b_start = tls_time(X509_get0_notBefore(b));
+
+    if (is_valid_at(a, now) != is_valid_at(b, now))
+        return is_valid_at(a, now);
+    if (a_start != b_start)
+        return a_start > b_start;
+    return tls_time(X509_get0_notAfter(a)) > tls_time(X509_get0_notAfter(b));
+}
+
 enum q_err tls_peer_names_new(const struct x509_st *cert, struct tls_peer_names **out, struct q_failure *why)
 {
     struct finder f = {.why = why};

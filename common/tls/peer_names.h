@@ -7,6 +7,7 @@
 #ifndef QUORATE_COMMON_TLS_PEER_NAMES_H
 #define QUORATE_COMMON_TLS_PEER_NAMES_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>
@@ -52,5 +53,11 @@ void tls_name_field(const struct X509_name_st *name, int nid, char *text, size_t
 
 /* Converts an ASN1_TIME to seconds since 1970; 0 if it is invalid. */
 time_t tls_time(const struct asn1_string_st *time);
+
+/*
+ * Returns whether certificate `a` has better dates than `b`: one that is valid now wins, and then the newer
+ * one. The daemons and the tools all choose by this order, so that they agree.
+ */
+bool tls_has_better_dates(const struct x509_st *a, const struct x509_st *b);
 
 #endif

@@ -17,6 +17,7 @@ ARBITER_DB, NODE_DB = pathlib.Path("/etc/corosync/qnetd/nssdb"), pathlib.Path("/
 ARBITER_PEM, NODE_PEM = ARBITER_DB.with_name("pem"), NODE_DB.with_name("pem")
 ARBITER_OPTIONS, NODE_OPTIONS = (pathlib.Path("/etc/default", name) for name in ("corosync-qnetd", "corosync-qdevice"))
 EC, RSA = ("-k", "ec", "-q", "nistp256"), ("-k", "rsa", "-g", "2048")
+CENTURY = ("-v", "1200")
 _SERIALS = itertools.count(101)
 
 
@@ -37,20 +38,32 @@ def certutil(*words, database=ARBITER_DB, answers=""):
     return subprocess.run(command, input=answers, capture_output=True, text=True, check=True).stdout
 
 
-def add_pair(ca="QNet CA", server="QNetd Cert", key=EC):
-    """Adds a CA to the arbiter's database, and a server certificate unless that is None."""
+def _make(nickname, subject, *words, **options):
+    (WORK / "noise").write_bytes(os.urandom(64))
+    common = ("-S", "-z", WORK / "noise", "-m", str(next(_SERIALS)))
+    certutil(*common, "-n", nickname, "-s", f"CN={subject}", *words, **options)
+
+
+def _make_ca(nickname, subject, *words):
+    _make(nickname, subject or nickname, "-x", "-t", "CT,,", "-2", *words, answers="y\n0\ny\n")
+
+
+def add_pair(ca="QNet CA", server="QNetd Cert", key=EC, subject=None, dates=CENTURY):
+    """Adds a CA to the arbiter's database, and a server certificate unless that is None.
+
+    `subject` is the CA's common name, if that is not its nickname.
+    """
     if not ARBITER_DB.exists():
         ARBITER_DB.mkdir(parents=True)
         certutil("-N", "--empty-password")
-    (WORK / "noise").write_bytes(os.urandom(64))
-
-    def make(nickname, subject, *words, **options):
-        common = ("-S", "-z", WORK / "noise", "-v", "1200", "-m", str(next(_SERIALS)), *key)
-        certutil(*common, "-n", nickname, "-s", f"CN={subject}", *words, **options)
-
-    make(ca, ca, "-x", "-t", "CT,,", "-2", answers="y\n0\ny\n")
+    _make_ca(ca, subject, *key, *dates)
     if server:
-        make(server, "Qnetd Server", "-c", ca, "-t", "u,u,u")
+        _make(server, "Qnetd Server", "-c", ca, "-t", "u,u,u", *key, *CENTURY)
+
+
+def extend_ca(ca="QNet CA", subject=None):
+    """Adds another certificate for the CA's key, which is valid for a century."""
+    _make_ca(ca, subject, "-k", ca, *CENTURY)
 
 
 def set_options(options):
