@@ -6,7 +6,6 @@
 #include <strings.h>
 
 #define SETTING "cert_nickname="
-#define TOKEN "NSS Certificate DB:" /* NSS allows this before a nickname */
 #define FLAGS "46df" /* the arbiter's options without a value, which can share a word with -S */
 #define WORD_SIZE 4096
 
@@ -21,8 +20,8 @@ bool nicknames_have(const struct nicknames *list, const char *name)
 
 void nicknames_add(struct nicknames *list, const char *name)
 {
-    if (strncmp(name, TOKEN, strlen(TOKEN)) == 0)
-        name += strlen(TOKEN);
+    if (strncmp(name, NICKNAME_TOKEN, strlen(NICKNAME_TOKEN)) == 0)
+        name += strlen(NICKNAME_TOKEN);
     if (list->count < NICKNAMES_MAX && !nicknames_have(list, name))
         snprintf(list->names[list->count++], NICKNAME_SIZE, "%s", name);
 }

@@ -11,6 +11,8 @@
 
 #define NICKNAMES_MAX 16
 #define NICKNAME_SIZE 256
+/* NSS allows this before any nickname, and needs it before one with a colon. We keep nicknames without it. */
+#define NICKNAME_TOKEN "NSS Certificate DB:"
 
 /* Different nicknames, in the order of the options. With a count of 0, the default applies. */
 struct nicknames {

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include <openssl/err.h>
@@ -151,12 +152,27 @@ static bool lacks_trust(const struct certs_store *store, const struct store_entr
            !entry_has_nickname(entry, store->nickname);
 }
 
+/* Appends a command of NSS's certutil that applies to one certificate. */
+static void append_certutil(const struct certs_store *store, const struct store_entry *entry,
+                            const char *operation, struct q_buf *command)
+{
+    const char *dir = store->directory.path;
+    char path[CERTS_PATH_SIZE];
+    struct stat st;
+
+    text_append(command, "certutil %s -d %s -n %s%s", operation, shell_word(dir).text,
+                strchr(entry->nickname, ':') != NULL ? "'" NICKNAME_TOKEN "'" : "",
+                shell_word(entry->nickname).text);
+    /* Without a password, certutil would only print a puzzling note about the empty file. */
+    if (stat(certs_path(dir, "pwdfile.txt", path), &st) == 0 && st.st_size > 0)
+        text_append(command, " -f %s", shell_word(path).text);
+}
+
 static void append_repair(const struct certs_store *store, const struct store_entry *ca,
                           struct q_buf *command)
 {
     const char *dir = store->directory.path;
     char path[CERTS_PATH_SIZE], other[CERTS_PATH_SIZE];
-    struct stat st;
 
     if (store->form == &store_form_pem) {
         text_append(command, "openssl x509 -in %s >> %s",
@@ -164,11 +180,8 @@ static void append_repair(const struct certs_store *store, const struct store_en
                     shell_word(certs_path(dir, CERTS_PEM_CA, other)).text);
         return;
     }
-    text_append(command, "certutil -M -d %s -n %s -t CT,c,c", shell_word(dir).text,
-                shell_word(ca->nickname).text);
-    /* Without a password, certutil would only print a puzzling note about the empty file. */
-    if (stat(certs_path(dir, "pwdfile.txt", path), &st) == 0 && st.st_size > 0)
-        text_append(command, " -f %s", shell_word(path).text);
+    append_certutil(store, ca, "-M", command);
+    text_append(command, " -t CT,c,c");
 }
 
 enum q_err store_fail_untrusted(const struct certs_store *store, const struct store_entry *ca,

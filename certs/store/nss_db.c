@@ -197,6 +197,14 @@ static CERTCertificate *find_cert(struct nss_db *db, X509 *cert)
     return found;
 }
 
+/* NSS puts the name of its token, and a colon, before a nickname that has a colon itself. */
+static const char *nickname_of(const CERTCertificate *cert)
+{
+    const char *colon = cert->nickname != NULL ? strchr(cert->nickname, ':') : NULL;
+
+    return colon != NULL ? colon + 1 : cert->nickname;
+}
+
 enum q_err nss_db_rename_cert(struct nss_db *db, X509 *cert, const char *nickname, struct q_failure *why)
 {
     char *subject = X509_NAME_oneline(X509_get_subject_name(cert), NULL, 0);
@@ -206,7 +214,7 @@ enum q_err nss_db_rename_cert(struct nss_db *db, X509 *cert, const char *nicknam
 
     if (name == NULL)
         err = certs_fail_memory(why);
-    else if (found != NULL && (found->nickname == NULL || strcmp(found->nickname, name) != 0) &&
+    else if (found != NULL && (found->nickname == NULL || strcmp(nickname_of(found), name) != 0) &&
              __PK11_SetCertificateNickname(found, name) != SECSuccess)
         err = fail_nss(why, db, "Cannot rename a certificate in");
     if (found != NULL)
@@ -265,7 +273,7 @@ static enum q_err list_one(struct nss_db *db, CERTCertificate *cert, char flag, 
     if (key != NULL)
         (void)nss_key_export(db->slot, key, &entry.key); /* a failure matters only if the key is needed */
     if (entry.cert != NULL)
-        err = entries_add(out, entry, cert->nickname, why);
+        err = entries_add(out, entry, nickname_of(cert), why);
     else if (key != NULL)
         err = q_fail(why, Q_ERR_INVALID, "The certificate \"%s\" in the database %s is damaged.",
                      cert->nickname != NULL ? cert->nickname : "", db->dir);

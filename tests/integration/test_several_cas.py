@@ -37,6 +37,7 @@ from lab.stores import (
 pytestmark = pytest.mark.ci
 
 BOTH = "-S 'cert_nickname=QNetd Cert' -S cert_nickname=second"
+ONLY_CURRENT = "accepts only certificates from its current CA"
 
 
 def two_pairs():
@@ -206,6 +207,35 @@ def test_new_and_converted_databases_get_the_nickname():
     shutil.rmtree(ARBITER_DB)
     arbiter_tool("--convert", "nss")
     assert trust() == {"QNet CA": "CTu", "arbiter": "u"}
+
+
+# ---- unusual names ----
+
+
+@pytest.mark.parametrize("subject", ["Site: north", "a:b:c", "ca@example.org", "Zürich", "a/b"])
+@sandboxed
+def test_rollover_replaces_a_ca_with_any_subject(subject):
+    add_pair(subject=subject)
+    before = keys()
+    arbiter_tool("--roll-over", "begin")
+    assert "in progress" in arbiter_tool("--renew", status=1)
+    assert ONLY_CURRENT in arbiter_tool("--roll-over", "finish")
+    assert trust() == {"QNet CA": "CTu", "QNetd Cert": "u"} and keys().isdisjoint(before)
+
+
+@sandboxed
+def test_nicknames_with_a_colon_are_repaired_and_survive_a_rollover():
+    token = "NSS Certificate DB:"
+    add_pair()
+    for old, new in (("QNet CA", "site:ca"), ("QNetd Cert", "site:server")):
+        certutil("--rename", "-n", old, "--new-n", new)
+    set_options(f"-S 'cert_nickname={token}site:server'")
+    listed = trust()
+    distrust(f"{token}site:ca")
+    obey(sign(status=1))
+    for words in ("--renew", "--roll-over begin", "--roll-over finish"):
+        arbiter_tool(*words.split())
+    assert trust() == listed
 
 
 # ---- several CAs ----
