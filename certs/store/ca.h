@@ -47,7 +47,10 @@ struct certs_ca_params {
 enum q_err certs_ca_create(const struct certs_place *place, const struct certs_ca_params *params,
                            struct q_failure *why);
 
-/* Adds another CA and server certificate to an NSS database. Fails with Q_ERR_BUSY if a name is in use. */
+/*
+ * Adds another CA and server certificate to an NSS database. Fails with Q_ERR_BUSY if a name is in use, or
+ * during a rollover.
+ */
 enum q_err certs_ca_add(const struct certs_place *place, const struct certs_ca_params *params,
                         struct q_failure *why);
 

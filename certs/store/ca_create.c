@@ -5,6 +5,7 @@
 #include "certs/logic/name.h"
 #include "certs/store/ca_internal.h"
 #include "certs/store/issued.h"
+#include "certs/store/roll_over.h"
 #include "common/os/clock.h"
 
 /* --- New certificates ------------------------------------------------------------------------------ */
@@ -212,30 +213,42 @@ static enum q_err check_new(const struct certs_store *store, const char *ca_name
             "There is a certificate \"%s\" in %s already. Give new names to both the CA (-C) and the "
             "server certificate (-S).",
             taken, store->directory.path);
-    EACH_ENTRY (entry, &store->entries) {
-        if (store->material.ca_key != NULL && entry->has_key && ca_is_former(store, entry))
-            return q_fail(why, Q_ERR_BUSY, "A CA rollover is in progress. Finish it first.");
-    }
     return Q_OK;
+}
+
+/* A former CA with its key shows a rollover even if the arbiter's certificate has an unknown nickname. */
+static bool is_in_rollover(const struct certs_ca *ca)
+{
+    EACH_ENTRY (entry, &ca->store.entries) {
+        if (certs_ca_can_sign(ca) && entry->has_key && ca_is_former(&ca->store, entry))
+            return true;
+    }
+    return roll_over_has_begun(ca);
 }
 
 enum q_err certs_ca_add(const struct certs_place *place, const struct certs_ca_params *params,
                         struct q_failure *why)
 {
-    struct certs_store store;
+    struct certs_ca ca;
+    struct certs_store *store = &ca.store;
+    struct nicknames asked = {0};
     enum q_err err;
 
     if (place->form == CERTS_PEM)
         return q_fail(why, Q_ERR_INVALID,
                       "PEM files hold only one CA's key and one server certificate. For more, use an NSS "
                       "database.");
-    err = load(&store, place, CERTS_CHANGE, params->nickname != NULL ? params->nickname : CERTS_NICK_SERVER,
-               why);
+    nicknames_add(&asked, params->nickname != NULL ? params->nickname : CERTS_NICK_SERVER);
+    err = load(store, place, CERTS_CHANGE, NULL, why);
+    if (err == Q_OK && is_in_rollover(&ca))
+        err = q_fail(why, Q_ERR_BUSY, "A CA rollover is in progress. Finish it first.");
     if (err == Q_OK)
-        err = check_new(&store, params->ca_name != NULL ? params->ca_name : CERTS_NICK_CA, why);
+        err = ca_read(store, &asked, why);
     if (err == Q_OK)
-        err = new_pair(&store, params, why);
+        err = check_new(store, params->ca_name != NULL ? params->ca_name : CERTS_NICK_CA, why);
     if (err == Q_OK)
-        err = store_save(&store, &store.material, why);
-    return store_close(&store, err);
+        err = new_pair(store, params, why);
+    if (err == Q_OK)
+        err = store_save(store, &store->material, why);
+    return store_close(store, err);
 }

@@ -176,13 +176,15 @@ bool ca_is_current(const struct certs_store *store, const struct store_entry *en
 
 bool ca_is_former(const struct certs_store *store, const struct store_entry *entry)
 {
+    const char *nickname = store_ca_nickname(&store->material);
+
     if (!entry->is_ca || ca_is_current(store, entry))
         return false;
     /* An administrator's CA has a nickname. It counts only if it is merely a trusted copy. */
     if (entry->is_named && (entry->has_key || !entry->is_trusted))
         return false;
-    return entry_has_common_name(entry, CERTS_CA_NAME) ||
-           entry_has_common_name(entry, store_ca_nickname(&store->material)) || is_issuer(store, entry);
+    return entry_has_common_name(entry, CERTS_CA_NAME) || entry_has_nickname(entry, nickname) ||
+           entry_has_common_name(entry, nickname) || is_issuer(store, entry);
 }
 
 X509 *certs_ca_other_server(const struct certs_ca *ca, size_t index)

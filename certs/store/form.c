@@ -184,6 +184,20 @@ static void append_repair(const struct certs_store *store, const struct store_en
     text_append(command, " -t CT,c,c");
 }
 
+void store_append_removal(const struct certs_store *store, const struct store_entry *ca,
+                          struct q_buf *command)
+{
+    const char *dir = store->directory.path;
+    char path[CERTS_PATH_SIZE], other[CERTS_PATH_SIZE];
+
+    if (store->form == &store_form_pem)
+        text_append(command, "openssl x509 -in %s -out %s",
+                    shell_word(certs_path(dir, CERTS_PEM_CA_KEY, path)).text,
+                    shell_word(certs_path(dir, CERTS_PEM_CA, other)).text);
+    else
+        append_certutil(store, ca, "-D", command);
+}
+
 enum q_err store_fail_untrusted(const struct certs_store *store, const struct store_entry *ca,
                                 struct q_failure *why)
 {

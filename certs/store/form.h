@@ -129,6 +129,10 @@ enum q_err store_fail_untrusted(const struct certs_store *store, const struct st
 /* Fails with Q_ERR_UNTRUSTED if the store has a CA, but trusts none. */
 enum q_err store_check_trust(const struct certs_store *store, struct q_failure *why);
 
+/* Appends the shell command that removes a CA. With PEM files, it leaves only the CA that signs. */
+void store_append_removal(const struct certs_store *store, const struct store_entry *ca,
+                          struct q_buf *command);
+
 /* Returns the nickname that the first of the material's CAs gets if it is new. */
 const char *store_ca_nickname(const struct store_material *material);
 

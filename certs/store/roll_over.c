@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "certs/store/ca_internal.h"
+#include "common/base/buf.h"
 
 bool roll_over_has_begun(const struct certs_ca *a)
 {
@@ -11,6 +12,9 @@ bool roll_over_has_begun(const struct certs_ca *a)
     const struct store_entry *issuer;
 
     if (a->store.material.ca_key == NULL || own == NULL || certs_is_signed_by(own, certs_ca_certificate(a)))
+        return false;
+    /* A CA that was added beside an external one replaces nothing. */
+    if (!certs_is_numbered(certs_ca_certificate(a)))
         return false;
     /* An issuer that has kept its nickname is no former CA, but one of several. */
     issuer = entries_find_issuer(&a->store.entries, own);
@@ -139,6 +143,16 @@ static void drop_former(struct certs_store *store)
     }
 }
 
+bool roll_over_locks_out(const struct certs_ca *a, X509 *cert)
+{
+    const struct store_entry *issuer = entries_find_issuer(&a->store.entries, cert);
+
+    if (issuer == NULL || ca_is_current(&a->store, issuer) || !certs_ca_trusts(a, cert))
+        return false;
+    /* Even if the node's CA stays, the node may not trust the arbiter's next certificate. */
+    return roll_over_has_begun(a) || ca_is_former(&a->store, issuer);
+}
+
 enum q_err roll_over_finish(struct certs_ca *a, const struct certs_ca_params *params, struct q_failure *why)
 {
     enum q_err err = roll_over_check(a, why);
@@ -152,4 +166,23 @@ enum q_err roll_over_finish(struct certs_ca *a, const struct certs_ca_params *pa
         err = check_repeated(a->store.material.own.cert, params, "To change the arbiter's key, use --renew.",
                              why);
     return err == Q_OK ? save(a, why) : err;
+}
+
+bool roll_over_other_ca(const struct certs_ca *a, size_t index, struct q_failure *advice)
+{
+    const struct certs_store *store = &a->store;
+    struct q_buf command = {0};
+
+    EACH_ENTRY (entry, &store->entries) {
+        if (!entry->is_trusted || ca_is_current(store, entry) || ca_is_server(store, entry) || index-- > 0)
+            continue;
+        store_append_removal(store, entry, &command);
+        (void)q_fail(advice, Q_ERR_BUSY,
+                     "The arbiter still accepts the nodes of the CA \"%s\". If only the current CA's nodes "
+                     "are to get in, run: %.*s",
+                     entry->nickname, (int)command.size, (const char *)q_buf_bytes(&command));
+        q_buf_fini(&command);
+        return true;
+    }
+    return false;
 }

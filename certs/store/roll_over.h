@@ -34,7 +34,20 @@ enum q_err roll_over_check(const struct certs_ca *ca, struct q_failure *why);
 /* Adds a new CA, which signs the nodes' certificates from now on. The old CA stays trusted. */
 enum q_err roll_over_begin(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
 
+/*
+ * Returns whether a node that has only this certificate gets in now, but may not after roll_over_finish().
+ * That can be so even if no rollover has begun: a CA that was restored without its key can look like a former
+ * one.
+ */
+bool roll_over_locks_out(const struct certs_ca *ca, X509 *cert);
+
 /* Gives the arbiter a certificate from the new CA, and stops trusting the old CA. */
 enum q_err roll_over_finish(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
+
+/*
+ * Describes the CAs that the arbiter trusts beside the signing one, each with the command that removes it. It
+ * gives one for each index from 0 on, and then returns false. Call it after roll_over_finish().
+ */
+bool roll_over_other_ca(const struct certs_ca *ca, size_t index, struct q_failure *advice);
 
 #endif

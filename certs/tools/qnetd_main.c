@@ -63,7 +63,7 @@ static void usage(const char *program)
            "  --renew                 replace the arbiter's certificates and keys;\n"
            "                          accepts --server-name, --days, and -S for one\n"
            "  --roll-over begin       add a new CA; then renew each node\n"
-           "  --roll-over finish      stop accepting the old CA\n"
+           "  --roll-over finish      stop accepting the old CA, and name any others\n"
            "    --force                 even if that locks nodes out\n"
            "  --list                  list certificates, codes and expiry dates\n"
            "  --import --cert FILE --key FILE --ca FILE\n"

@@ -72,7 +72,7 @@ int roll_renew(const struct certs_place *place, const struct certs_ca_params *pa
 struct record {
     const struct certs_ca *ca;
     struct revocations revoked;
-    STACK_OF(X509) * current, *former; /* issued by the signing CA, and by other trusted CAs */
+    STACK_OF(X509) * current, *former; /* issued by the signing CA, and by CAs that are to go */
 };
 
 static void sort_one(struct record *record, X509 *cert)
@@ -81,7 +81,8 @@ static void sort_one(struct record *record, X509 *cert)
     struct tls_peer_names *names;
     STACK_OF(X509) *list = current ? record->current : record->former;
 
-    if (tls_time(X509_get0_notAfter(cert)) < time(NULL) || (!current && !certs_ca_trusts(record->ca, cert)) ||
+    if (tls_time(X509_get0_notAfter(cert)) < time(NULL) ||
+        (!current && !roll_over_locks_out(record->ca, cert)) ||
         tls_peer_names_new(cert, &names, NULL) != Q_OK)
         return;
     if (revoked_when(&record->revoked, names) == 0 && sk_X509_push(list, cert) > 0)
@@ -165,14 +166,29 @@ static enum q_err check_ready(const struct certs_ca *ca, const struct certs_plac
                               struct q_failure *why)
 {
     size_t count = 0;
-    enum q_err err = roll_over_has_begun(ca) ? count_waiting(ca, place, &count, why) : Q_OK;
+    enum q_err err = count_waiting(ca, place, &count, why);
 
     if (err == Q_OK && count > 0 && !force)
         err = q_fail(why, Q_ERR_BUSY,
-                     "These nodes have no certificate from the new CA yet and would be locked out, so "
+                     "These nodes have no certificate from the current CA yet and would be locked out, so "
                      "nothing was changed. Run --renew on them. If a node no longer exists, run quorate "
                      "revoke CLUSTER NODE. To continue anyway, add --force.");
     return err;
+}
+
+/* Prints the CAs that a finished rollover has left in place. If there are any, it fails with Q_ERR_BUSY. */
+static enum q_err check_no_other_ca(const struct certs_ca *ca, struct q_failure *why)
+{
+    struct q_failure advice;
+    size_t count = 0;
+
+    for (; roll_over_other_ca(ca, count, &advice); count++)
+        fprintf(stderr, "%s\n", advice.text);
+    if (count == 0)
+        return Q_OK;
+    return q_fail(why, Q_ERR_BUSY,
+                  "The arbiter has a certificate from its current CA, but still trusts the CAs above. If you "
+                  "remove one, run --roll-over finish again, which also takes it out of the exported file.");
 }
 
 int roll_run(const struct certs_place *place, const struct certs_ca_params *params, const char *step,
@@ -199,6 +215,8 @@ int roll_run(const struct certs_place *place, const struct certs_ca_params *para
         err = check_ready(stores.ca, place, force, &why);
         if (err == Q_OK)
             err = roll_over_finish(stores.ca, params, &why);
+        if (err == Q_OK)
+            err = check_no_other_ca(stores.ca, &why);
     }
     if (err == Q_OK)
         puts(done);

@@ -10,10 +10,13 @@
 
 #include "certs/logic/serial.h"
 #include "certs/x509/identity.h"
+#include "common/base/text.h"
 #include "common/tls/peer_names.h"
 
 /* OpenSSL then signs with SHA-256, except with ML-DSA, which takes no digest. */
 #define DEFAULT_DIGEST NULL
+
+#define NUMBER_PREFIX "number " /* begins the OU of a numbered CA */
 
 /* --- Requests -------------------------------------------------------------------------------------- */
 
@@ -110,7 +113,7 @@ static enum q_err set_names(struct making *m)
     char number[32];
     bool is_named;
 
-    snprintf(number, sizeof(number), "number %llu", (unsigned long long)m->order->serial);
+    snprintf(number, sizeof(number), NUMBER_PREFIX "%llu", (unsigned long long)m->order->serial);
     subject = new_subject(m->order->numbered ? number : NULL, m->order->common_name);
     is_named = subject != NULL && X509_set_subject_name(m->cert, subject) == 1;
     X509_NAME_free(subject);
@@ -118,6 +121,14 @@ static enum q_err set_names(struct making *m)
         return certs_fail_openssl(m->why, "Cannot add the name to the certificate");
     issuer = X509_get_subject_name(m->signer->cert != NULL ? m->signer->cert : m->cert);
     return X509_set_issuer_name(m->cert, issuer) == 1 ? Q_OK : certs_fail_memory(m->why);
+}
+
+bool certs_is_numbered(const X509 *ca)
+{
+    char unit[64];
+
+    tls_name_field(X509_get_subject_name(ca), NID_organizationalUnitName, unit, sizeof(unit));
+    return text_starts_with(unit, NUMBER_PREFIX);
 }
 
 /*

@@ -66,4 +66,7 @@ enum q_err certs_request_key(X509_REQ *request, EVP_PKEY **out, struct q_failure
 enum q_err certs_issue(const struct certs_order *order, const struct certs_signer *signer, X509 **out,
                        struct q_failure *why);
 
+/* Returns whether a CA was ordered as `numbered`, and so was made to replace another. */
+bool certs_is_numbered(const X509 *ca);
+
 #endif

@@ -17,7 +17,7 @@ from lab.stores import (
     enrol,
     extend_ca,
     keys,
-    quorate,
+    restore,
     running_arbiter,
     save,
     sign,
@@ -42,11 +42,6 @@ def ca_count():
 def lasts_ten_years(path):
     """Whether the first certificate in the file does."""
     return run("openssl", "x509", "-in", path, "-noout", "-checkend", str(3650 * 86400), status=None) == 0
-
-
-def restore():
-    quorate("backup", "backup")
-    quorate("restore", "backup", "--replace", "--yes")
 
 
 @each_age

@@ -104,6 +104,12 @@ def files():
     return {path: path.read_bytes() for path in pathlib.Path("/etc/corosync").rglob("*") if path.is_file()}
 
 
+def restore():
+    """Replaces the arbiter's store with its own backup, which holds the key of only one CA."""
+    assert quorate("backup", "backup", status=None) in (0, 3)
+    quorate("restore", "backup", "--replace", "--yes")
+
+
 def obey(output):
     """Runs the command at the end of the output."""
     run("sh", "-c", output.split(", run: ")[1])
