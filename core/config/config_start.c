@@ -47,6 +47,24 @@ static void check_netmtu(const struct core_config *config, const struct conf_map
                         TOTEM_NETMTU_MAX);
 }
 
+/*
+ * Needed with libknet 1.25 and 1.31. With a hash but no cipher, libknet uses a value that it has not
+ * initialised, and whether a ring forms is a matter of luck. Upstream's corosync happens to be lucky and our
+ * core mostly is not. A clear error is better than links that never come up.
+ */
+static void check_cipher(const struct core_config *config, const struct conf_map *map,
+                         struct conf_report *report)
+{
+    bool is_set = cmap_store_text(&map->keys, "totem.crypto_cipher") != NULL;
+
+    if (strcmp(config->crypto_hash, "none") == 0 || strcmp(config->crypto_cipher, "none") != 0)
+        return;
+    conf_report_add(report, LOG_ERR, CONF_STAGE_READ,
+                    conf_map_place(map, is_set ? "totem.crypto_cipher" : "totem.crypto_hash"),
+                    "set crypto_cipher to aes256 on all nodes",
+                    "totem.crypto_hash without crypto_cipher does not work reliably with libknet");
+}
+
 /* ---- votequorum ---- */
 
 void config_votequorum(const struct core_config *config, const struct cmap_store *keys,
@@ -87,6 +105,7 @@ void config_start_check(const struct core_config *config, const struct conf_map 
     const char *provider = config->quorum_provider;
 
     check_netmtu(config, map, report);
+    check_cipher(config, map, report);
     check_priority(config, map, report);
     if (config->transport != CORE_TRANSPORT_KNET && config->links[0].local.family == 0)
         conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, "totem.transport"),

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The last checks before a configuration takes effect, at start, at a reload and with -t: the priority of the
- * process, limits of the ring, and whether votequorum can work with its settings (docs/spec/corosync-conf.md
- * sections 6.3 and 7.3). The upstream daemon's -t omits them and accepts configurations with which it cannot
- * start. Pure. Also converts a configuration into votequorum's settings.
+ * process, the ring's limits and cipher, and whether votequorum can work with its settings
+ * (docs/spec/corosync-conf.md sections 6.3 and 7.3). The upstream daemon's -t omits them and accepts
+ * configurations with which it cannot start. Pure. Also converts a configuration into votequorum's settings.
  */
 #ifndef QUORATE_CORE_CONFIG_CONFIG_START_H
 #define QUORATE_CORE_CONFIG_CONFIG_START_H

@@ -362,7 +362,7 @@ RELOADS = {
     "quorum": replaced(
         ("provider:", "wait_for_all: 1\nlast_man_standing: 1\ntwo_node: 1\nallow_downscale: 1\nprovider:")
     ),
-    "crypto": with_totem("crypto_hash: sha256", "keyfile: @DIR@/key128"),
+    "crypto": with_totem("crypto_cipher: aes256", "crypto_hash: sha256", "keyfile: @DIR@/key128"),
     "crypto without key": with_totem("crypto_hash: sha256", "keyfile: /nonexistent"),
     "logging": replaced(("to_syslog: no", "to_syslog: no\ndebug: off\nlogger_subsys {\nsubsys: CPG\nto_stderr: no\n}")),
     "other sections": RELOAD_BASE + "pload {\ncount: 4\n}\nown {\nkey: x\n}\nuidgid {\nuid: 5\n}\n",

@@ -10,7 +10,6 @@
 
 #include "common/log/log.h"
 #include "core/transport/key_file.h"
-#include "core/transport/knet/quirks.h"
 
 #define FORGET_MS 5000
 
@@ -59,8 +58,6 @@ static enum q_err read_settings(const struct core_config *config, struct knet_ha
         memcpy(out, &no_crypto, sizeof(*out));
         return Q_OK;
     }
-    if (knet_quirks_check_crypto(config, why) != Q_OK)
-        return Q_ERR_INVALID;
     if (!copy_name(out->crypto_model, sizeof(out->crypto_model), config->crypto_model) ||
         !copy_name(out->crypto_cipher_type, sizeof(out->crypto_cipher_type), config->crypto_cipher) ||
         !copy_name(out->crypto_hash_type, sizeof(out->crypto_hash_type), config->crypto_hash))

@@ -159,24 +159,6 @@ static void check_hosts(struct knet_quirks *quirks)
                      strerror(errno));
 }
 
-/* ---- crypto_hash without crypto_cipher ---- */
-
-/*
- * Needed with libknet 1.25 and 1.31. Test: hash_without_a_cipher_is_rejected.
- *
- * With a hash but no cipher, libknet uses a value that it has not initialised, and whether a ring forms is a
- * matter of luck. Upstream's corosync happens to be lucky and our core mostly is not. A clear error is better
- * than links that never come up.
- */
-enum q_err knet_quirks_check_crypto(const struct core_config *config, struct q_failure *why)
-{
-    if (strcmp(config->crypto_hash, "none") == 0 || strcmp(config->crypto_cipher, "none") != 0)
-        return Q_OK;
-    return q_fail(why, Q_ERR_INVALID,
-                  "crypto_hash without crypto_cipher does not work reliably with libknet. Set crypto_cipher "
-                  "to aes256 on all nodes");
-}
-
 /* ---- the timer ---- */
 
 static void on_tick(void *data)

@@ -32,7 +32,4 @@ void knet_quirks_start(struct knet_quirks *quirks, qb_loop_t *loop, const struct
                        uint32_t mtu);
 void knet_quirks_stop(struct knet_quirks *quirks);
 
-/* Returns Q_ERR_INVALID for crypto settings that libknet would accept, and then fail to use. */
-enum q_err knet_quirks_check_crypto(const struct core_config *config, struct q_failure *why);
-
 #endif

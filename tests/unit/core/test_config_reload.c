@@ -244,7 +244,8 @@ TEST(options_that_need_a_restart_are_not_applied_by_a_reload)
 
 TEST(reload_accepts_crypto_logging_and_quorum_changes)
 {
-    load_good(conf("crypto_hash: sha256\nkeyfile: /key128\n", ONE, TWO, ""), 0);
+    load_good(conf("secauth: on\nkeyfile: /key128\n", ONE, TWO, ""), 0);
+    load_bad(conf("crypto_hash: sha256\nkeyfile: /key128\n", ONE, TWO, ""), "without crypto_cipher");
     load_bad(conf("crypto_hash: sha256\nkeyfile: /missing\n", ONE, TWO, ""), "No such file");
     load_good(conf("", ONE, TWO, "logging {\ndebug: on\n}\n"), 0);
     assert_string_equal(live_text("logging.debug"), "on");

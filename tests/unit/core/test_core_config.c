@@ -500,6 +500,28 @@ TEST(startup_check_rejects_settings_that_loading_accepts)
     assert_false(config_priority_number("max", &number));
 }
 
+TEST(startup_check_rejects_a_hash_without_a_cipher)
+{
+    static const char *const cases[] = {
+        "crypto_model: nss\ncrypto_hash: sha256",
+        "secauth: off\ncrypto_hash: md5",
+        "secauth: on\ncrypto_cipher: none",
+        "crypto_hash: sha256\ncrypto_cipher: none",
+    };
+    char text[512];
+
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        snprintf(text, sizeof(text), "totem {\nversion: 2\n%s\nkeyfile: /key128\n}\n" NODES, cases[i]);
+        load_good(text);
+        config_start_check(&loaded.config, &loaded.map, &loaded.report);
+        assert_int_equal(conf_report_exit_status(&loaded.report), 8);
+        assert_non_null(strstr(finding(0), "/etc/conf:4: totem.crypto_hash without crypto_cipher"));
+    }
+    load_good("totem {\nversion: 2\ncrypto_hash: md5\ncrypto_cipher: aes256\nkeyfile: /key128\n}\n" NODES);
+    config_start_check(&loaded.config, &loaded.map, &loaded.report);
+    assert_int_equal(loaded.report.error_count, 0);
+}
+
 TEST(dns_timeout_is_a_transient_error_but_an_unknown_name_is_not)
 {
     assert_int_equal(load("totem {\nversion: 2\n}\nnodelist {\nnode {\nring0_addr: n1\nnodeid: 1\n}\n"

@@ -332,19 +332,6 @@ TEST(traffic_continues_across_key_and_cipher_changes)
     assert_false(is_linked(1, 3, 0) || is_linked(3, 1, 0));
 }
 
-/* The transport's knet/quirks.c explains why this combination is refused. */
-TEST(hash_without_a_cipher_is_rejected)
-{
-    const struct transport_handlers handlers = {0};
-    struct transport *transport = NULL;
-    struct q_failure why;
-
-    encrypt(1, "nss", "none", "sha256");
-    assert_int_equal(transport_new(&transport, lab_loop, &lab_nodes[1].config, 1, &handlers, &why),
-                     Q_ERR_INVALID);
-    assert_non_null(strstr(why.text, "Set crypto_cipher"));
-}
-
 TEST(nodes_connect_with_a_key_given_inline)
 {
     static char text[200];

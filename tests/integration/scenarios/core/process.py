@@ -80,6 +80,7 @@ def test_core_faulty_configuration__is_reported_with_upstreams_exit_status(lab):
     ours = program("corosync-core", "ours")
     cases = (
         ("version: 2", "version: 3", 8, "totem.version cannot be 3"),
+        ("version: 2", f"version: 2\n    crypto_hash: sha256\n    key: {'k' * 128}", 8, "without crypto_cipher"),
         ("token: 1000", "token: 5", 8, "corosync.conf:5"),
         ("to_syslog: no", "to_syslog: perhaps", 7, "logging.to_syslog"),
         (
