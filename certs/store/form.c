@@ -175,7 +175,8 @@ static void append_repair(const struct certs_store *store, const struct store_en
     char path[CERTS_PATH_SIZE], other[CERTS_PATH_SIZE];
 
     if (store->form == &store_form_pem) {
-        text_append(command, "openssl x509 -in %s >> %s",
+        /* In a shell of its own, so that sudo before the command covers the redirection too. */
+        text_append(command, "sh -c 'openssl x509 -in \"$0\" >>\"$1\"' %s %s",
                     shell_word(certs_path(dir, CERTS_PEM_CA_KEY, path)).text,
                     shell_word(certs_path(dir, CERTS_PEM_CA, other)).text);
         return;
