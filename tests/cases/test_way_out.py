@@ -98,7 +98,8 @@ def test_steps_for_giving_up_keep_their_numbers_after_confirm_off(pacemaker):
     before = _way_out(_all_states()[State(True, False, False, False, "stale", True, "there")])
     facts = _facts(State(True, pacemaker, False, False, "current", True, "there"))
     after = _lines(_findings([*facts, "device.cause = vote=granted winners=1 newer=2"])["may_be_stale"])
-    assert "go on with step 5" in after[0][1] and "start pacemaker" in after[5][1]
+    assert f"go on with step {6 if pacemaker else 5}" in after[0][1]
+    assert "start pacemaker" in after[5][1] and "systemctl enable" in after[6][1]
     assert tuple(after[1:7]) == before[-6:]
 
 

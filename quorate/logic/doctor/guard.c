@@ -39,8 +39,7 @@ bool guard_covers_fencing(const struct facts *facts)
     const struct services_report *report = &facts->services;
 
     for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
-        if (one->cause == CAUSE_UNFENCED && !one->is_promoted &&
-            service_has_roles(&report->summaries[one->summary]))
+        if (one->cause == CAUSE_UNFENCED && last_primary_may_lack_replica(facts, one))
             return !last_primary_find(facts).is_side_idle;
     }
     return false;
@@ -96,9 +95,15 @@ static void say_unknown(struct guard *guard)
  */
 static void say_any_member_may_be_old(const struct last_primary *last, struct guard *guard)
 {
-    SAY(guard->reasons.text, "If a node may have missed writes, and %s, follow %s.",
-        last->is_side_unseen ? "the services have not fully started" : "no node is the primary yet",
-        words_guide(GUIDE_REPLICATED_DATA).text);
+    if (last->is_side_unseen)
+        SAY(guard->reasons.text,
+            "If a node may have missed writes, and the services have not fully started, take the steps that "
+            "`quorate` lists on another node, or else follow %s.",
+            words_guide(GUIDE_REPLICATED_DATA).text);
+    else
+        SAY(guard->reasons.text,
+            "If a node may have missed writes, and no node is the primary yet, follow %s.",
+            words_guide(GUIDE_REPLICATED_DATA).text);
     SAY(guard->condition.text, "If not:");
     SAY(guard->full_condition.text, "If no node has missed writes, or the services have fully started:");
 }
@@ -110,9 +115,6 @@ static struct guard find_guard(const struct facts *facts)
     bool has_missing = words_missing(&facts->core).count > 0;
     struct guard guard = {0};
 
-    /* The finding about the unjoined node has the steps, and a standby is one of them. */
-    if (unjoined_order_matters(facts))
-        return (struct guard){.condition.text = "Once the services have fully started:"};
     if (!outages_lack_primary(facts))
         return guard;
     if (all_newer.brief.count > 0)
@@ -156,6 +158,18 @@ static void add_guard(const struct guard *guard, bool is_first, struct finding *
         remedy_add(f, "%s", takeover);
 }
 
+/*
+ * The finding about an unjoined node has steps, which put all other nodes than the last primary into standby.
+ * The finding about such a standby must not undo that.
+ */
+static struct guard guard_of_standby(const char *node)
+{
+    struct guard guard = {0};
+
+    SAY(guard.condition.text, "If %s was the last primary, or once the services have fully started:", node);
+    return guard;
+}
+
 void guard_takeovers(const struct facts *facts, struct finding *list, unsigned count)
 {
     struct guard guard;
@@ -164,11 +178,16 @@ void guard_takeovers(const struct facts *facts, struct finding *list, unsigned c
     for (struct finding *f = list; f < list + count; f++) {
         if (!f->remedy.takes_over)
             continue;
+        if (f->check == CHECK_NODE_UNAVAILABLE && unjoined_order_matters(facts)) {
+            const struct guard own = guard_of_standby(f->subject.name);
+
+            add_guard(&own, true, f);
+            continue;
+        }
         if (is_first)
             guard = find_guard(facts);
-        if (guard.condition.text[0] == '\0')
-            return;
-        add_guard(&guard, is_first, f);
+        if (guard.condition.text[0] != '\0')
+            add_guard(&guard, is_first, f);
         is_first = false;
     }
 }

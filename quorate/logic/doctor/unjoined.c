@@ -58,7 +58,8 @@ bool unjoined_order_matters(const struct facts *facts)
     if (unjoined_nodes(facts).count == 0 || !stale_may_have_promotable(facts))
         return false;
     for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
-        if (one->cause == CAUSE_UNPLACED || one->cause == CAUSE_STARTING)
+        if ((one->cause == CAUSE_UNPLACED || one->cause == CAUSE_STARTING) &&
+            outages_issue_state(facts, one) != SERVICE_DISABLED)
             return true;
     }
     return outages_lack_primary(facts);

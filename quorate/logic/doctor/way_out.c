@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/doctor/rescue.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/stale.h"
@@ -177,26 +178,35 @@ void way_out_say(const struct facts *facts, struct finding *f)
     say_steps_to_give_up(facts, &way, f);
 }
 
-/* Returns whether the steps that follow confirm-off may be outstanding. Only a wait leads to those. */
-static bool may_be_giving_up(const struct facts *facts)
+/* Returns the next of the steps that follow confirm-off, or 0 if none is left. Only a wait leads to those. */
+static unsigned next_step_to_give_up(const struct facts *facts, const struct way_out *way)
 {
-    return stale_rule_is_wanted(facts) &&
-           (facts->services.is_stopped || facts->pacemaker_is_manual || facts->core_is_manual);
+    bool is_manual_on_purpose = findings_is_silenced(facts, findings_check_name(CHECK_COROSYNC_BOOT), NULL);
+
+    if (!stale_rule_is_wanted(facts))
+        return 0;
+    if (way->has_pacemaker && facts->services.is_stopped)
+        return 5;
+    if ((facts->pacemaker_is_manual || facts->core_is_manual) && !is_manual_on_purpose)
+        return way->has_pacemaker ? 6 : 4;
+    return 0;
 }
 
 void way_out_say_rest(const struct facts *facts, struct finding *f)
 {
     char newer[FIELDS_SIZE] = "";
     struct way_out way;
+    unsigned next_step;
 
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         if (stale_is_newer(facts, &facts->core.nodes[i]))
             fields_add_id(newer, "nodes", facts->core.nodes[i].id);
     }
     way = name_parts(facts, newer, "nodes", f);
-    if (may_be_giving_up(facts)) {
-        remedy_branch(f, "Keep %s out. If you have given up %s writes, go on with step %d of this list:",
-                      way.current.text, way.current.count == 1 ? "its" : "their", way.has_pacemaker ? 5 : 4);
+    next_step = next_step_to_give_up(facts, &way);
+    if (next_step != 0) {
+        remedy_branch(f, "Keep %s out. If you have given up %s writes, go on with step %u of this list:",
+                      way.current.text, way.current.count == 1 ? "its" : "their", next_step);
         say_steps_to_give_up(facts, &way, f);
     }
     say_steps_to_rebuild(&way, f);

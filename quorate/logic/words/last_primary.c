@@ -185,22 +185,33 @@ static bool has_banned_replica(const struct services_report *report, const struc
     return false;
 }
 
+/* A replica that the probe cannot see is assumed to work, unless this node has started without its peer. */
+bool last_primary_may_lack_replica(const struct facts *facts, const struct service *issue)
+{
+    if (service_has_roles(&facts->services.summaries[issue->summary]))
+        return !issue->is_promoted;
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        if (facts_is_missing(&facts->core.nodes[i]) && facts->core.nodes[i].is_unseen)
+            return stale_roles_are_hidden(facts);
+    }
+    return false;
+}
+
 /*
  * Returns whether the service gets no primary without the administrator's help. A failed fencing alone does
- * not count, if a replica is running or may be: that failover is only delayed.
+ * not count if a replica is running: that failover is only delayed.
  */
 static bool needs_help(const struct facts *facts, const struct service_summary *service)
 {
     const struct service *issue = service_issue(&facts->services, service);
 
+    if (issue != NULL && issue->cause == CAUSE_UNFENCED)
+        return last_primary_may_lack_replica(facts, issue);
     if (!service_has_roles(service))
-        return stale_roles_are_hidden(facts) && issue != NULL && service_is_given_up(issue) &&
-               issue->cause != CAUSE_UNFENCED;
+        return stale_roles_are_hidden(facts) && issue != NULL && service_is_given_up(issue);
     if (issue == NULL)
         return services_present_nodes(facts, service) == 0 && has_banned_replica(&facts->services, service);
-    if (issue->cause == CAUSE_UNFENCED)
-        return !issue->is_promoted;
-    return !service_is_pending(issue) || service->keeps_failing;
+    return !service_is_pending(issue) || service->keeps_failing || service->nodes[INSTANCE_FAILED] != 0;
 }
 
 /* Returns whether a member is available, and Pacemaker has not given up on promoting one. */

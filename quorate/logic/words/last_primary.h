@@ -36,6 +36,9 @@ bool last_primary_matters(const struct facts *facts);
 
 struct last_primary last_primary_find(const struct facts *facts);
 
+/* Returns whether this side may have no replica of a service that waits for a node to be fenced. */
+bool last_primary_may_lack_replica(const struct facts *facts, const struct service *issue);
+
 /* Returns a clause such as "n2 was the last primary". */
 struct words last_primary_describe(const struct last_primary *last);
 
