@@ -91,9 +91,9 @@ soak-database: test-build ## the rows that PostgreSQL and Redis lose in 31 cases
 	@.ci/packages database
 	@$(SCRIPT_ENV) tests/bench/database.py $(if $(ROWS),--only $(ROWS))
 
-soak-way-out: test-build ## an administrator obeys every host while stale nodes wait, with PostgreSQL (ONLY=...): 12 minutes
+soak-way-out: test-build ## an administrator obeys every host while stale nodes wait, with PostgreSQL and Redis (ONLY=...): 25 minutes
 	@.ci/packages database
-	@$(PYTEST) -n $$(($(JOBS) + 1)) -m soak tests/integration/way_out $(if $(ONLY),-k '$(ONLY)')
+	@$(PYTEST) -n $$((2 * $(JOBS) + 1)) -m soak tests/integration/way_out $(if $(ONLY),-k '$(ONLY)')
 
 soak-etcd: test-build ## random faults of several arbiters and of etcd: an hour
 	@.ci/packages daemons

@@ -3,8 +3,8 @@
  * Puts a condition before every remedy that may get an old copy of the data promoted. Does no I/O.
  *
  * A check only marks where such advice begins, with remedy_begin_takeover(). It does not decide whether there
- * is a condition, or which, so that no check can forget one, and no two can disagree. findings.c
- * then calls guard_takeovers(), which is declared in checks.h, like everything else that it runs.
+ * is a condition, or which, so that no check can forget one, and no two can disagree. findings.c then calls
+ * guard_takeovers(), which is declared in checks.h, like everything else that it runs.
  */
 #ifndef QUORATE_QUORATE_LOGIC_DOCTOR_GUARD_H
 #define QUORATE_QUORATE_LOGIC_DOCTOR_GUARD_H

@@ -117,6 +117,7 @@ def begin_night(site, how, has_crashed):
     write_for_a_while(site)
     lose_primary(site, has_crashed)
     wait_says(site.nodes[2], "Other nodes get no vote until they have rejoined")
+    site.wait(2)  # the lab carries out a fencing only while it waits
     return Rescuer(site, 1)
 
 
