@@ -72,6 +72,31 @@ static void tell(struct voting_command what)
     assert_int_equal(voter_tell(&voter, &what), Q_OK);
 }
 
+/* Skips the reports about earlier commands. Those can queue up, because the voter retries a failed NO. */
+static struct voting_report hear_about(uint64_t number)
+{
+    struct voting_report report = hear();
+
+    while (report.number < number)
+        report = hear();
+    return report;
+}
+
+/* Casts YES, and gives it this deadline only then, so that a busy machine cannot make it expire too soon. */
+static struct voting_report let_yes_expire(uint64_t until_ms)
+{
+    struct voting_command yes = command(2, AGENT_CAST_YES);
+    struct voting_report report;
+
+    tell(command(1, AGENT_CAST_YES));
+    assert_int_equal(hear().cast, AGENT_CAST_YES);
+    yes.poll = false;
+    yes.until_ms = until_ms;
+    tell(yes);
+    report = hear();
+    return report.cast == AGENT_CAST_YES ? hear() : report;
+}
+
 TEST(command_to_cast_nothing_is_confirmed_without_polling)
 {
     struct voting_report report;
@@ -100,17 +125,12 @@ TEST(failed_poll_is_reported_as_not_accepted)
 
 TEST(yes_vote_turns_into_no_at_its_deadline)
 {
-    struct voting_command yes = command(1, AGENT_CAST_YES);
-    uint64_t start_ms = clock_monotonic_ms();
-    struct voting_report report;
+    uint64_t until_ms = clock_monotonic_ms() + 300;
+    struct voting_report report = let_yes_expire(until_ms);
 
-    yes.until_ms = start_ms + 300;
-    tell(yes);
-    assert_int_equal(hear().cast, AGENT_CAST_YES);
-    report = hear();
     assert_int_equal(report.cast, AGENT_CAST_NO);
-    assert_int_equal(report.number, 1);
-    assert_true(clock_monotonic_ms() >= start_ms + 300);
+    assert_int_equal(report.number, 2);
+    assert_true(clock_monotonic_ms() >= until_ms);
 }
 
 TEST(already_expired_yes_command_casts_no)
@@ -128,33 +148,25 @@ TEST(extending_the_deadline_causes_no_extra_poll)
     uint64_t polled_ms;
     struct voting_report report;
 
-    yes.until_ms = clock_monotonic_ms() + 300;
+    yes.until_ms = clock_monotonic_ms() + DEADLINE_MS;
     tell(yes);
     polled_ms = hear().polled_wall_ms;
     yes = command(2, AGENT_CAST_YES);
     yes.poll = false;
-    yes.until_ms = clock_monotonic_ms() + 1000;
     tell(yes);
     report = hear();
     assert_int_equal(report.number, 2);
     assert_int_equal(report.polled_wall_ms, polled_ms);
-    report = hear();
-    assert_int_equal(report.cast, AGENT_CAST_NO);
-    assert_true(clock_monotonic_ms() >= yes.until_ms);
 }
 
 TEST(voter_casts_yes_again_at_once_when_an_expired_deadline_is_extended)
 {
-    struct voting_command yes = command(1, AGENT_CAST_YES);
+    struct voting_command yes = command(3, AGENT_CAST_YES);
 
-    yes.until_ms = clock_monotonic_ms() + 1000;
-    tell(yes);
-    assert_int_equal(hear().cast, AGENT_CAST_YES);
-    assert_int_equal(hear().cast, AGENT_CAST_NO);
-    yes = command(2, AGENT_CAST_YES);
+    assert_int_equal(let_yes_expire(clock_monotonic_ms() + 300).cast, AGENT_CAST_NO);
     yes.poll = false;
     tell(yes);
-    assert_int_equal(hear().cast, AGENT_CAST_YES);
+    assert_int_equal(hear_about(3).cast, AGENT_CAST_YES);
 }
 
 TEST(vote_is_repeated_at_the_poll_interval)
@@ -169,13 +181,9 @@ TEST(vote_is_repeated_at_the_poll_interval)
 
 TEST(latest_of_several_queued_commands_wins)
 {
-    struct voting_report report = {0};
-
     for (uint64_t i = 1; i <= 20; i++)
         tell(command(i, i % 2 == 1 ? AGENT_CAST_YES : AGENT_CAST_NO));
-    while (report.number < 20)
-        report = hear();
-    assert_int_equal(report.cast, AGENT_CAST_NO);
+    assert_int_equal(hear_about(20).cast, AGENT_CAST_NO);
 }
 
 TEST(voter_exits_on_the_end_command)
