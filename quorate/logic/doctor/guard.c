@@ -175,7 +175,9 @@ void guard_takeovers(const struct facts *facts, struct finding *list, unsigned c
     struct guard guard;
     bool is_first = true;
 
-    for (struct finding *f = list; f < list + count; f++) {
+    for (unsigned i = 0; i < count; i++) {
+        struct finding *f = &list[i];
+
         if (!f->remedy.takes_over)
             continue;
         if (f->check == CHECK_NODE_UNAVAILABLE && unjoined_order_matters(facts)) {
