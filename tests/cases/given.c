@@ -129,7 +129,7 @@ static const struct field fields[] = {
     FACT(device.elected), FACT(device.votes_yes), FACT(device.was_closed_cleanly),
     FACT(device.arbiter_is_local), FACT(device.has_agreement), FACT(device.weight.is_known),
     FACT(core.wait_for_all), FACT(core.default_encryption),
-    FACT(device.weights.count), FACT(device.is_busy), FACT(arbiter.is_busy),
+    FACT(device.weights.count), FACT(device.weights.values[1]), FACT(device.is_busy), FACT(arbiter.is_busy),
     FACT(device_unit.starts_at_boot),
 
     FACT(certificate.not_before), FACT(certificate.not_after),

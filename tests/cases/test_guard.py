@@ -14,6 +14,7 @@ pytestmark = pytest.mark.quick
 
 _TAKEOVERS = (
     "systemctl start [^`]*pacemaker",
+    "Start the resource manager",
     "crm_standby -D",
     "crm_attribute -D -n maintenance-mode",
     "crm_attribute -D -n maintenance -N",

@@ -115,7 +115,7 @@ def test_guide_has_the_same_numbers_and_agents():
     section = guide[guide.index("## Start a cluster") : guide.index("### Find the last")]
     way = next(filter(None, map(_way_out, _all_states().values())))
     for step, text in way[1:9]:
-        beginning = re.match(r"[^,.]*(, run `[^`]*`)?", text)[0]
+        beginning = text[:-1] if step == 6 else re.match(r"[^,.]*(, run `[^`]*`)?", text)[0]
         assert f" {step}. {beginning}" in " ".join(section.replace("**", "").split())
     assert f"| {re.search('With (.*?), start all nodes', way[0][1])[1]} |" in section.replace("`", "")
 

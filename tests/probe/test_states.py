@@ -516,12 +516,32 @@ def test_only_the_forecast_for_the_shutdown_of_a_known_node_skips_the_others(pro
     _check(probe, case, forecast="shutdown", constraints=_ban("db", 2, 3, 4) + _ban("web", 1, 3, 4))
 
 
-def test_forecast_reports_a_node_that_has_not_joined_yet(probe):
-    joining = '<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="pending" expected="down"/>'
-    then = [f"cibadmin --modify -o status -X '{joining}'"]
-    answer = probe(PLAIN + FENCE_DEVICE, (1, 2, 3), then, "shutdown", options=FENCING)
-    assert answer.get("forecast_problem") == "A node has not joined Pacemaker yet."
-    assert [(node["pending"], node.get("reason")) for node in answer["nodes"]] == [(False, None)] * 2 + [(True, None)]
+def _forget(node):
+    return f"cibadmin --delete --xpath //node_state[@id={node}]/lrm"
+
+
+def _set_state(node, crmd, join):
+    state = f'<node_state id="{node}" in_ccm="true" crmd="{crmd}" join="{join}" expected="down"/>'
+    return f"cibadmin --modify -o status -X '{state}'"
+
+
+@_cases(
+    stopped=([_set_state(3, "offline", "down")], FENCING, False),
+    unseen=([_set_state(3, "offline", "down"), _forget(3)], FENCING, True),
+    joining=([_set_state(3, "online", "pending"), _forget(3)], FENCING, True),
+    without_fencing=([_set_state(3, "offline", "down"), _forget(3)], {}, False),
+)
+@pytest.mark.parametrize("ran_on", ["n1", "n3"])
+def test_node_is_pending_only_if_the_scheduler_waits_for_it(probe, case, ran_on):
+    """db is to start on n1. n3 has either run it, or only probed it."""
+    leave, options, blocks = case
+    then = [DISABLE, SETTLE, *leave, DISABLE.replace("Stopped", "Started"), SETTLE]
+    more = {"constraints": location("db", ran_on, 9), "options": options}
+    answer = probe(PLAIN + FENCE_DEVICE, (1, 2, 3), then, "shutdown", **more)
+    assert (answer["services"] == []) == blocks, "the scheduler does something else"
+    assert [node["pending"] for node in answer["nodes"]] == [False, False, blocks]
+    assert answer["nodes"][2].get("reason") == (None if blocks else "stopped")
+    assert answer.get("forecast_problem") == ("A node has not joined Pacemaker yet." if blocks else None)
 
 
 # ---- instances and failures ----

@@ -63,6 +63,11 @@ static void consider_services(const struct facts *facts, const struct node_facts
 
     if (report->is_cached)
         object(advice, CAN_STOP_UNKNOWN, SERVICES_PROBE_LATE " Try a longer --timeout.");
+    if (node->id == facts->core.own_id && stale_may_have_promotable(facts) &&
+        last_primary_find(facts).is_side_unseen)
+        object(advice, CAN_STOP_UNKNOWN,
+               "Pacemaker is stopped here, and a reboot starts it, which may get an old copy promoted. Ask a "
+               "node that runs Pacemaker.");
     /*
      * Do not object if the resource manager is stopped here and nothing runs. Stopping Pacemaker first is the
      * usual way to shut a node down. Without pve-cluster, however, we cannot see whether the nodes provide

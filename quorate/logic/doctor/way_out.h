@@ -8,6 +8,13 @@
 
 #include "quorate/logic/doctor/finding.h"
 
+/*
+ * Step 6, as a format. Its arguments are the side that has started, and twice a node that has stayed out.
+ * That node's return overwrites its copy, so only a saved one can undo a wrong choice of the first side.
+ */
+#define WAY_OUT_CHECK                                                                                        \
+    "Check %s for the last writes. If any are missing, or %s crashed as primary, save and rebuild %s's copy"
+
 bool way_out_has_pacemaker(const struct facts *facts);
 
 /* Returns the systemd units that make this host a working node: "corosync corosync-qdevice pacemaker". */

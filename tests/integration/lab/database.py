@@ -198,7 +198,7 @@ class Database(abc.ABC):
         check(is_shown, f"crm_mon shows n{i} as promoted")
         host.run(["/usr/sbin/crm_resource", "--wait"], timeout_s=pacemaker.WAIT_S, ok=True)
 
-    def find_last_primary(self, before: datetime.datetime = datetime.datetime.max) -> int:
+    def find_last_primary(self) -> int:
         """Run the guide's command on both nodes, and return the one with the latest promotion. There must be no
         doubt."""
         starts, promotions = [], []
@@ -206,8 +206,9 @@ class Database(abc.ABC):
             first, *lines = node.host.run(["/usr/bin/sh", "-c", guides.promotions_script()], ok=True).out.splitlines()
             starts.append(_logged_at(first))
             promotions += [(_logged_at(line), i, line) for line in lines]
-        at, i, line = max(one for one in promotions if one[0] < before)
-        assert f"on n{i}: ok" in line and max(starts) < at, f"the logs begin at {starts}, and have {promotions}"
+        at, i, line = max(promotions)
+        is_ok = re.search(f"on n{i}: (ok|OK)", line)
+        assert is_ok and max(starts) < at, f"the logs begin at {starts}, and have {promotions}"
         return i
 
     # ---- what the client has seen ----

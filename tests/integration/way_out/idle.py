@@ -6,8 +6,9 @@ from lab.services import wait_says
 
 
 def boot_from_units(site, i):
-    """Afterwards, systemctl controls this replica's cluster, and its service log has the primary."""
+    """Afterwards, systemctl controls this node's cluster, it is the replica, and its service log has the primary."""
     site.shut_down(i)
+    site.wait_promoted(3 - i)
     site.boot(i)
     site.wait_replicating(i)
     site.run(i, "crm_resource --wait")
@@ -37,3 +38,16 @@ def withdraw(site, i, how):
 def write_for_a_while(site):
     assert site.wait(45, site.serves)
     site.wait(3)
+
+
+def lose_node(site, i, has_crashed):
+    (site.power_off if has_crashed else site.shut_down)(i)
+
+
+def fail_over(site, i):
+    """Waits until this node serves as the new primary. Returns how many rows were in flight."""
+    site.wait_promoted(i)
+    write_for_a_while(site)
+    in_flight, _ = site.damage()
+    assert in_flight <= 1
+    return in_flight

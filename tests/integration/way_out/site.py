@@ -76,6 +76,13 @@ class Site(Database):
         if enabled := sorted(link.stem for link in node.host.path("units").glob("*.wants/*")):
             node.host.run(["/usr/bin/systemctl", "start", "--no-block", *enabled], ok=True)
 
+    def shut_down(self, i):
+        if self.managers[i] is not None:
+            super().shut_down(i)
+            return
+        self.run(i, f"systemctl stop {UNITS}")
+        self.power_off(i)
+
     def runs_corosync(self, i):
         return self.is_on(i) and self.nodes[i].host.run(["/usr/bin/systemctl", "is-active", "corosync"]).status == 0
 
@@ -101,6 +108,9 @@ class Site(Database):
             for one in json.loads(answer.out)["findings"]
             if one["severity"] != "advice" and not one["silenced"]
         }
+
+    def may_stop(self, here, i):
+        return self.run(here, f"quorate --timeout=60 can-stop --replication-ok n{i} || true").startswith("Yes")
 
     def is_promoted(self, i):
         return self.is_on(i) and f"Promoted: [ n{i} ]" in self.nodes[i].host.run(["/usr/sbin/crm_mon", "-1"]).out
@@ -137,3 +147,6 @@ class RedisSite(Site, Redis):
 
     def stop_replica(self, i):
         self._ask(i, "SHUTDOWN")
+
+    def rebuild(self, i):
+        """A replica of Redis does that by itself when it starts."""

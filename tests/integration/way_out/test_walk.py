@@ -42,6 +42,7 @@ def test_dead_peer__service_returns_without_its_writes(lab, nodes, has_crashed, 
     administrator.do(stale, rest, "systemctl start pacemaker")
     administrator.help_agent()
     administrator.wait_until("n1 has all services", lambda: site.has_all_services(1))
+    assert nodes > 2 or site.find_last_primary() == 1
     administrator.advice(1, "Bring n2 back only after you have saved its data")
     administrator.advice(None, "may be newer")
     assert "got the vote although n2" in " ".join(site.run(1, "quorate log").split())
