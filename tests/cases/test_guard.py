@@ -22,6 +22,7 @@ _TAKEOVERS = (
     "crm_resource --refresh",
     "stonith_admin --confirm",
     "Remove is-managed",
+    "crm_simulate -Ls",  # whoever is shown the obstacle, such as a ban, removes it
 )
 _CONDITION = re.compile(
     r"known to be dead|given up|must start (?:on .* )?first|fully started|^If not:|^If no node has missed writes"
@@ -30,6 +31,7 @@ _CONDITION = re.compile(
 
 _HARMLESS = {
     ("varied: a web server has failed, while the database starts", "crm_resource --cleanup"),
+    ("varied: the database has been disabled, so no repair gets it promoted", "crm_resource --cleanup"),
     ("the replica is in standby, and the primary cannot be fenced", "stonith_admin --confirm"),
     ("the replica has failed, and the primary cannot be fenced", "stonith_admin --confirm"),
     ("the replica has failed, and the primary cannot be fenced", "crm_resource --cleanup"),  # of the fence device
