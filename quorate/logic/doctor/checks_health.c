@@ -6,9 +6,12 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/outages.h"
+#include "quorate/logic/doctor/unjoined.h"
 #include "quorate/logic/doctor/way_out.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/stale.h"
 
 /* Returns whether the condition's own text asks for an edit of corosync.conf. */
 static bool asks_for_edit(enum condition_code code)
@@ -208,14 +211,18 @@ bool check_unproven(const struct facts *facts, struct finding *f)
  */
 bool check_corosync_boot(const struct facts *facts, struct finding *f)
 {
+    struct words units = way_out_units(facts);
+
     if (facts->core.state != SOURCE_ANSWERS || !facts->device_unit.known || !facts->core_is_manual ||
         facts->device_unit.starts_at_boot)
         return false;
     SAY(f->what, "corosync is not started at boot, so after a reboot this node stays out of the cluster.");
-    remedy_add(f,
-               "Run `systemctl enable %s`. If you start the cluster by hand on purpose, run `quorate "
-               "silence %s`.",
-               way_out_units(facts).text, f->name);
+    /* This must not undo step 1 of the way out. */
+    if (outages_lack_primary(facts) || (stale_may_have_promotable(facts) && unjoined_find(facts) != NULL))
+        remedy_add(f, "Unless you are keeping it out for now, run `systemctl enable %s`.", units.text);
+    else
+        remedy_add(f, "Run `systemctl enable %s`.", units.text);
+    remedy_add(f, "If you start the cluster by hand on purpose, run `quorate silence %s`.", f->name);
     return true;
 }
 

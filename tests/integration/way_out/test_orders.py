@@ -36,6 +36,7 @@ def test_no_host_starts_a_node_that_has_to_stay_out():
         "Switch n2 on",
         "Check that n2 is switched on",
         "Check that all nodes of alpha are switched on",
+        "The services have fully started, so n2 may rejoin",
     ],
 )
 def test_reader_understands_the_orders_that_the_product_gives(beginning):
