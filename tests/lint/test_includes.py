@@ -39,6 +39,7 @@ C_HEADERS = {
     "assert.h",
     "ctype.h",
     "errno.h",
+    "fnmatch.h",
     "inttypes.h",
     "limits.h",
     "search.h",

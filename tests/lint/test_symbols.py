@@ -25,7 +25,7 @@ LIBRARIES = (
 ALLOWED = set(
     """
     memchr memmem memcmp memcpy memmove memset explicit_bzero strchr strrchr strcmp strncmp strcasecmp strncasecmp
-    strlen strnlen strcpy strncpy stpcpy strcat strncat strstr strspn strcspn strpbrk strsep strtok_r
+    strlen strnlen strcpy strncpy stpcpy strcat strncat strstr strspn strcspn strpbrk strsep strtok_r fnmatch
     strtol strtoll strtoul strtoull __isoc23_strtol __isoc23_strtoll __isoc23_strtoul __isoc23_strtoull
     __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc tolower toupper abs labs llabs
     malloc calloc realloc reallocarray strdup strndup free qsort bsearch tsearch tfind tdelete twalk tdestroy

@@ -9,6 +9,8 @@ from lab.admin import FAILED, WAITING, Site, conf, quorate, wait_idle
 from .. import ANY_CORE
 
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
+_ODD = {"knet_compression_level": -1, "interface": {"Bindnetaddr": "10.1.0.0", "ringnumber": 1, "knet_pong_count": 3}}
+"""Keys that corosync ignores or rewrites. They must not block a change."""
 _SET = ["set", "tie_breaker", "n2"]
 
 
@@ -16,7 +18,7 @@ _SET = ["set", "tie_breaker", "n2"]
 @pytest.mark.mixes(*ANY_CORE)
 def test_setup_pending_edits__block_the_change_until_they_are_undone(lab):
     """n2's file has an edit that nobody has loaded. n2 refuses until it is undone, and n1 waits."""
-    site = Site(lab, totem=_CRYPTO).join()
+    site = Site(lab, totem={**_CRYPTO, **_ODD}).join()
     first, second = site.nodes
     before, text = site.states(), conf(second)
     quorate(first, *_SET, "--yes", status=WAITING)
@@ -24,6 +26,8 @@ def test_setup_pending_edits__block_the_change_until_they_are_undone(lab):
         ("aes256", "aes128", "totem.crypto_cipher"),
         ("crypto_cipher: aes256", "", "totem.crypto_cipher"),
         ("version: 2", "version: 2\nmax_messages: 9", "totem.max_messages"),
+        ("knet_pong_count: 3", "knet_pong_count: 4", "totem.interface.0.knet_pong_count"),
+        ("level: -1", "level: -2", "totem.knet_compression_level"),
         ("nodeid: 2", "nodeid: 2\nquorum_votes: 3", "node list"),
     ):
         admin.write_conf([second], text.replace(old, new))
