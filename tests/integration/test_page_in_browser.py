@@ -192,11 +192,17 @@ def test_page_steps__keep_focus_and_selection_when_another_finding_takes_them_ov
     cause = "vote=withheld peers=2 left_s=4294967295 wait=stale current=2"
     stale = ['probe "manager": "Pacemaker", "promotable": true', "missing n2", f"event -9s vote 0 {cause}"]
     waiting = _status(*stale, f"no-vote {cause}")
+    stopping = _status(*stale, "corosync refuses")
+    silent = _status(*stale, "corosync silent")
     stopped = _status(*stale, "corosync absent")
     confirmed = _status(*stale, "pacemaker_is_manual = yes", "device.cause = vote=granted winners=1 newer=2")
     with _open(lab, waiting) as page:
         for status, name, command, words in (
+            (stopping, "corosync", "systemctl stop corosync corosync-qdevice pacemaker", "Switch n2 on"),
+            (silent, "corosync", "systemctl stop corosync corosync-qdevice pacemaker", "Switch n2 on"),
             (stopped, "corosync", "systemctl stop corosync corosync-qdevice pacemaker", "Switch n2 on"),
+            (stopping, "corosync", "systemctl start corosync corosync-qdevice", "See for yourself"),
+            (waiting, "no_quorum", "systemctl start corosync corosync-qdevice", "See for yourself"),
             (confirmed, "may_be_stale", "quorate confirm-off n2", "See for yourself"),
         ):
             page.focus_copy(command)

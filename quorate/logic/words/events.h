@@ -197,7 +197,7 @@ __attribute__((format(printf, 5, 6))) struct event *events_add(struct history *h
                                                                enum event_kind kind, const char *node,
                                                                const char *format, ...);
 
-/* Returns the node list. While corosync is stopped, it is the history's, with only names and IDs valid. */
+/* Returns the node list. Unless corosync answers, it is the history's, with only names and IDs valid. */
 const struct core_facts *events_nodes(const struct facts *facts);
 
 /* Returns the name of this node, or "This node". */

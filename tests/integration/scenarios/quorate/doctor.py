@@ -2,13 +2,16 @@
 """quorate doctor: it finds nothing in a healthy cluster; each fault is named first, with the right remedy."""
 
 import re
+import signal
 import time
 
 import pytest
 
-from lab import runner
+from lab import admin, runner
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, follow, healthy_cluster, quorate, wait_first, wait_gone, wait_names
+from lab.services import wait_says
+from lab.wait import wait_for
 
 from .. import ANY_CORE, ANY_MIX
 
@@ -182,3 +185,23 @@ def test_doctor_full_shm__corosync_is_not_called_stopped(lab):
     cluster.wait_quorate([1, 2])
     one.host.run(["/usr/bin/umount", "--lazy", "/dev/shm"], ok=True)
     wait_gone(one, "corosync")
+
+
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("provider", ["provider: corosync_votequorum", ""], ids=["votequorum", "no_provider"])
+def test_doctor_corosync_stops_during_the_queries__provider_is_not_blamed(lab, provider):
+    """strace holds quorate at one of its requests, until corosync has stopped."""
+    node = lab.cluster(start=False, device=False).nodes[1]
+    admin.write_conf([node], admin.conf(node).replace("provider: corosync_votequorum", provider))
+    node.start_corosync()
+    wait_says(node, "n1 has no quorum" if provider else "quorum.provider is not set")
+
+    hold = ["/usr/bin/strace", "-f", "-e", "trace=sendto", "-e", "inject=sendto:signal=STOP:when=30"]
+    command = [program("quorate/quorate", "ours"), "--timeout=60"]
+    held = node.host.start([*hold, *command], log="held", env={"ASAN_OPTIONS": "detect_leaks=0"})
+    wait_for("quorate to be held", lambda: "stopped by SIGSTOP" in held.text(), 30)
+    node.stop_corosync()
+    node.host.signal_all(signal.SIGCONT)
+    held.wait(60)
+    assert "corosync is stopped on this node" in held.text()
