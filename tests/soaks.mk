@@ -91,7 +91,7 @@ soak-database: test-build ## the rows that PostgreSQL and Redis lose in 31 cases
 	@.ci/packages database
 	@$(SCRIPT_ENV) tests/bench/database.py $(if $(ROWS),--only $(ROWS))
 
-soak-way-out: test-build ## an administrator obeys every host while stale nodes wait, with PostgreSQL and Redis (ONLY=...): 25 minutes
+soak-way-out: test-build ## an administrator obeys every host while stale nodes wait, with PostgreSQL and Redis (ONLY=...): 45 minutes
 	@.ci/packages database
 	@$(PYTEST) -n $$((2 * $(JOBS) + 1)) -m soak tests/integration/way_out $(if $(ONLY),-k '$(ONLY)')
 
