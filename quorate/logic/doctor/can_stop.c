@@ -74,7 +74,7 @@ static void consider_services(const struct facts *facts, const struct node_facts
      * storage.
      */
     if (report->is_stopped && report->has_weight && report->weight == 0 && node->id == facts->core.own_id &&
-        !services_are_guests(report))
+        !services_are_guests(report) && replication_can_stop(facts, node, &(struct words){0}) == CAN_STOP_YES)
         return;
     answer = find_harm(facts, node, &why);
     if (answer != CAN_STOP_YES) {
