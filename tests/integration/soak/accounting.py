@@ -37,6 +37,8 @@ s."""
 _OWED_MARGIN = 3 * SECOND
 _DEVICE_TIMEOUT = 10 * SECOND
 _SYNC_TIMEOUT = 30 * SECOND
+_VERDICT = SECOND
+"""The arbiter is up to 300 ms away."""
 _FIRST_VERDICT = 21 * SECOND
 _OVERDUE = 30 * SECOND
 _RING_WAIT_MAX = 30 * SECOND
@@ -226,7 +228,12 @@ def _kept_gathering(record, node, began_ns, at_ns):
     """The node has not replaced its broken ring, because it hears only some members, or because the LAN or its members
     changed again within the last token + consensus. Our core must give up its quorum once the ring is overdue. After a
     long pause it must do so at once, and our device must give up its vote.
+
+    The case lasts while the new ring synchronises, because another member's device may have to ask the arbiter first.
     """
+    formed_ns, members = record.ring(node, at_ns)
+    if len(members) > 1 and _is_frozen(record, node, at_ns) and at_ns < formed_ns + _VERDICT:
+        at_ns = formed_ns - 1
     breaks = _ring_breaks(record, node, at_ns)
     if not breaks or _is_vote_cast_twice(record, node, at_ns):
         return False
@@ -234,16 +241,22 @@ def _kept_gathering(record, node, began_ns, at_ns):
         return False
     if record.core == "ours" and not _within(record, node, began_ns, _OVERDUE, at_ns):
         return False
-    changes = [
-        change_ns
-        for outage in record.outages
-        if _affects_rings(outage)
-        for change_ns in (outage.start_ns, outage.end_ns)
-        if min(breaks) < change_ns <= at_ns
-    ]
     return _one_way_loss_on_lan(record, at_ns) or any(
-        _within(record, node, change_ns, record.ring_change_ns, at_ns) for change_ns in changes
+        _within(record, node, change_ns, limit_ns, at_ns)
+        for change_ns, limit_ns in _ring_changes(record)
+        if change_ns > min(breaks)
     )
+
+
+def _ring_changes(record):
+    """(when the LAN or its members changed, how long the next ring may then take).
+
+    knet needs several pings, at most a token timeout, to bring a link up. Upstream's core may gather for two consensus
+    timeouts if a node returns that late."""
+    link_up_ns = 0 if record.core == "ours" else record.config.token_timeout_ms * MS
+    for outage in filter(_affects_rings, record.outages):
+        yield outage.start_ns, record.ring_change_ns
+        yield outage.end_ns, link_up_ns + record.ring_change_ns
 
 
 def _affects_rings(outage):

@@ -58,6 +58,53 @@ def record(outages, *logs, core="ours", device="ours", nodes=2, **more):
     )
 
 
+def returning_node(outdated, **more):
+    """n2 loses power, and n1 and n4 are cut off. n2 returns while n3 gathers. `outdated` is the log of n3."""
+    outages = outage("off", (2, "core"), 10, 12)
+    for one, other in itertools.product((1, 4), (2, 3)):
+        outages += apart(one, other, 10.7)
+    winners = ring(20, "1,4") + answer(20, "1,4", True)
+    return record(outages, winners, answer(10, "", False), outdated, winners, nodes=4, **more)
+
+
+def returning_node_examples():
+    """The first and the fifth follow rounds of seed 371251."""
+    case = "a node that is kept gathering"
+    late = alone(3, 24.7, False)
+    yield "upstream's core hears a returning node late", returning_node(late, core=UPSTREAM), True, {case: 3.5}
+    yield (
+        "but at most a token timeout late",
+        returning_node(alone(3, 28.8, False), core=UPSTREAM),
+        False,
+        {case: 5.6, "split_brain_s": 2},
+    )
+    yield "our core does not get that time", returning_node(late), False, {case: 1.3, "split_brain_s": 2.2}
+    yield (
+        "nor does a node that still casts the vote",
+        returning_node(late, core=UPSTREAM, votes=[(ns(1), 3, True)]),
+        False,
+        {"split_brain_s": 3.5},
+    )
+    yield (
+        "the ring that ends the gathering waits for the returning node's verdict",
+        returning_node(ring(21.2, "2,3") + answer(21.6, "2,3", False)),
+        True,
+        {case: 0.4},
+    )
+    yield (
+        "but not for long",
+        returning_node(ring(21.2, "2,3") + answer(24.2, "2,3", False)),
+        False,
+        {case: 1, "split_brain_s": 2},
+    )
+    yield (
+        "and a ring of one node waits for nobody",
+        returning_node(alone(3, 21.2, False, answer_at=21.6)),
+        False,
+        {"split_brain_s": 0.4},
+    )
+
+
 def examples():
     """(what it shows, record, whether it passes, the columns that are not zero)."""
     partition, winner, loser = apart(1, 2, 10), alone(1, 16.6, True), alone(2, 16.6, False)
@@ -186,6 +233,7 @@ def examples():
         True,
         {"a node that is kept gathering": 79.5},
     )
+    yield from returning_node_examples()
     killed = partition + outage("killed", (2, "device"), 12)
     yield (
         "a killed upstream device",
