@@ -231,11 +231,13 @@ def _kept_gathering(record, node, began_ns, at_ns):
 
     The case lasts while the new ring synchronises, because another member's device may have to ask the arbiter first.
     """
+    if _is_vote_cast_twice(record, node, at_ns):
+        return False
     formed_ns, members = record.ring(node, at_ns)
     if len(members) > 1 and _is_frozen(record, node, at_ns) and at_ns < formed_ns + _VERDICT:
         at_ns = formed_ns - 1
     breaks = _ring_breaks(record, node, at_ns)
-    if not breaks or _is_vote_cast_twice(record, node, at_ns):
+    if not breaks:
         return False
     if _long_pauses(record, node, at_ns) and (record.core == "ours" or record.casts_vote(node, at_ns)):
         return False

@@ -92,7 +92,13 @@ def returning_node_examples():
         {case: 0.4},
     )
     yield (
-        "but not for long",
+        "a vote that is cast twice during that wait is not excused",
+        returning_node(ring(21.2, "2,3") + answer(22.1, "2,3", False), votes=[(ns(21.6), 3, True)]),
+        False,
+        {case: 0.4, "split_brain_s": 0.5},
+    )
+    yield (
+        "that wait is excused for one second",
         returning_node(ring(21.2, "2,3") + answer(24.2, "2,3", False)),
         False,
         {case: 1, "split_brain_s": 2},
