@@ -238,7 +238,7 @@ check-all: namespaces test-build
 	@$(PYTEST_MANY)
 	+@$(MAKE) --no-print-directory check-sanitized
 
-# With `make check`, the next three are the stages of .ci/run.
+# With `make check`, the next two are the stages of .ci/run.
 check-ci: test-build
 	@.ci/packages daemons lint site
 	+@$(SUB) --silent -C build compile_commands.json
