@@ -41,7 +41,8 @@ def test_pair_whose_primary_stops_pacemaker__nothing_is_blocked(lab, make_site):
     rescuer = Rescuer(site, 1, fail_over(site, 1))
     wait_says(site.nodes[1], "report is down")
     assert site.may_stop(1, 2)
-    assert "`systemctl start pacemaker` on n2" in site.ask(1)["node_unavailable n2"]
+    # For 30 s after n1's boot, the advice is that n2 may still be joining.
+    assert site.wait(45, lambda: "`systemctl start pacemaker` on n2" in site.ask(1)["node_unavailable n2"])
     site.run(1, ACCEPT_TIE)
     rescuer.finish_night()
     assert BLOCKED.format(2) not in str(rescuer.heard)
