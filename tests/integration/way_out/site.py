@@ -2,6 +2,7 @@
 """A database on n1 and n2, and an address that follows its primary. The nodes boot from their enabled units, with
 lab/systemctl.py in place of systemd."""
 
+import functools
 import json
 import shutil
 
@@ -86,11 +87,17 @@ class Site(Database):
     def runs_corosync(self, i):
         return self.is_on(i) and self.nodes[i].host.run(["/usr/bin/systemctl", "is-active", "corosync"]).status == 0
 
+    def _has_controller(self, i):
+        lookup = ["/usr/sbin/crmadmin", "--timeout=1s", "--dc_lookup"]
+        return self.is_on(i) and self.nodes[i].host.run(lookup).status == 0
+
     def run(self, i, command):
         """Run a command as it was printed, and again after the boot if the node is fenced meanwhile. Returns its
-        output."""
+        output. After that boot, Pacemaker's tools have to wait until it has started."""
         while True:
-            check(self.wait(_COMMAND_S, lambda: self.is_on(i)), f"n{i} is on")
+            if not self.is_on(i):
+                is_ready = self._has_controller if "crm_" in command else self.is_on
+                check(self.wait(_COMMAND_S, functools.partial(is_ready, i)), f"n{i} is ready for {command}")
             self.lab.note(f"n{i}: {command}")
             process = self.nodes[i].host.start(["/usr/bin/bash", "-c", command], log="typed", env=_ENVIRONMENT)
             check(self.wait(_COMMAND_S, lambda: not process.running), f"{command} ends on n{i}")

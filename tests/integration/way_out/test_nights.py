@@ -33,6 +33,13 @@ def test_pair_with_queued_start__stale_node_stays_out(lab, has_waited):
     administrator.finish(advice, False, in_flight)
 
 
+def test_pair_whose_node_is_fenced_during_a_command__administrator_repeats_it(lab):
+    """Otherwise, this happens only by chance: a crashed primary fences itself if it boots long before it has quorum."""
+    site = PostgresSite(lab, 2)
+    fence_once = "if mkdir /var/log/was-fenced; then echo 2 >/var/log/fence; sleep infinity; fi"
+    assert "Cleaned up db" in site.run(2, f"{fence_once}; crm_resource --cleanup -r db")
+
+
 def current_node_has_booted(site):
     site.shut_down(1)
     site.wait_promoted(2)
