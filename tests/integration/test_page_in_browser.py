@@ -17,12 +17,25 @@ pytestmark = pytest.mark.busy
 _DESKTOP, _PHONE = (1280, 800), (320, 667)
 _LONG_COMMAND = "systemctl disable pacemaker corosync corosync-qdevice && sync"
 _PROBE = 'probe "manager": "Pacemaker", "nodes": [{"name": "n1"}, {"name": "n2"}]'
+_GUIDE = "/usr/share/doc/quorate/howto/replicated-data.md"
+
+# What a stale node goes through while its administrator takes the way out of the wait.
+_WITHHELD = "vote=withheld peers=2 left_s=4294967295 wait=stale current=2"
+_WAITING = [f"no-vote {_WITHHELD}"]
+_STOPPING, _SILENT, _STOPPED = ["corosync refuses"], ["corosync silent"], ["corosync absent"]
+_CONFIRMED = ["pacemaker_is_manual = yes", "device.cause = vote=granted winners=1 newer=2"]
+_RESTART = [_STOPPING, _STOPPED, _SILENT, _WAITING, _STOPPED, _WAITING]
 
 
 def _status(*facts):
     """Returns the status that quorate gives for these lines of tests/cases/README.md."""
     lines = "".join(f"{line}\n" for line in facts)
     return json.loads(subprocess.check_output([BUILD / "tests/cases/run_case", "json"], input=lines, text=True))
+
+
+def _stale_node(facts):
+    probe = 'probe "manager": "Pacemaker", "promotable": true'
+    return _status(probe, "missing n2", f"event -9s vote 0 {_WITHHELD}", *facts)
 
 
 def _runs_on(node):
@@ -87,6 +100,11 @@ class Page:
 
     def focused(self):
         return self.browser.value("document.activeElement.ariaLabel")
+
+    def top(self, element):
+        """Returns where the element that this JavaScript names is on the screen, once the browser has painted it."""
+        painted = "new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))"
+        return self.browser.value(f"{painted}.then(() => {element}.getBoundingClientRect().top)")
 
     def copy(self):
         """Presses Enter, and returns what that has copied, or None."""
@@ -189,13 +207,9 @@ def test_page_folds__stay_as_the_reader_left_them_and_hide_no_focus(lab):
 
 
 def test_page_steps__keep_focus_and_selection_when_another_finding_takes_them_over(lab):
-    cause = "vote=withheld peers=2 left_s=4294967295 wait=stale current=2"
-    stale = ['probe "manager": "Pacemaker", "promotable": true', "missing n2", f"event -9s vote 0 {cause}"]
-    waiting = _status(*stale, f"no-vote {cause}")
-    stopping = _status(*stale, "corosync refuses")
-    silent = _status(*stale, "corosync silent")
-    stopped = _status(*stale, "corosync absent")
-    confirmed = _status(*stale, "pacemaker_is_manual = yes", "device.cause = vote=granted winners=1 newer=2")
+    waiting, stopping, silent, stopped, confirmed = map(
+        _stale_node, (_WAITING, _STOPPING, _SILENT, _STOPPED, _CONFIRMED)
+    )
     with _open(lab, waiting) as page:
         for status, name, command, words in (
             (stopping, "corosync", "systemctl stop corosync corosync-qdevice pacemaker", "Switch n2 on"),
@@ -210,6 +224,115 @@ def test_page_steps__keep_focus_and_selection_when_another_finding_takes_them_ov
             page.show(status)
             assert page.on("#remedy li", "it.dataset.key") == name
             assert (page.focused(), page.selected()) == (f"Copy {command}", words)
+
+
+def test_page_paragraphs__keep_a_selection_when_corosync_stops_and_starts(lab):
+    with _open(lab, _stale_node(_WAITING)) as page:
+        for words, end in ((_GUIDE, None), ("you can give up", None), (_GUIDE, ".steps code")):
+            page.select("#remedy", words)
+            if end:
+                page.on(end, "getSelection().extend(it.firstChild, it.firstChild.length)")
+            selected = page.selected()
+            assert selected.startswith(words)
+            for facts in _RESTART:
+                page.show(_stale_node(facts))
+                assert page.selected() == selected, facts
+
+
+def test_page_reworded_paragraph__keeps_only_the_selection_of_words_that_stay(lab):
+    """Only a node whose corosync runs can know that n2 is up, so the words before the guide's path change."""
+    peer_is_up = _stale_node([*_WAITING, "device.presence = stale_node=wait current=2 connected=1,2"])
+    with _open(lab, peer_is_up) as page:
+        page.select("#remedy", _GUIDE)
+        for status, words in ((_stale_node(_STOPPED), "Unless n2 is known"), (peer_is_up, "The services must start")):
+            page.show(status)
+            assert words in page.browser.text()
+            assert page.selected() == _GUIDE
+        page.select("#remedy", "services must")
+        page.show(_stale_node(_STOPPED))
+        assert page.selected() == ""
+
+
+def test_page_equal_paragraphs__keep_the_selection_in_its_own_finding(lab):
+    status = _status()
+    status["findings"] = [_finding(name, "problem", [(None, "Read the guide.")]) for name in "ab"]
+    with _open(lab, status) as page:
+        page.select("#remedy [data-key=b]", "the guide")
+        del status["findings"][0]
+        page.show(status)
+        assert page.selected() == "the guide"
+
+
+_FOCUSED, _SELECTED = "document.activeElement", "getSelection().anchorNode.parentElement"
+
+
+@pytest.mark.parametrize("size", [_PHONE, _DESKTOP], ids=["phone", "desktop"])
+@pytest.mark.parametrize("edge", ["start", "end"])
+def test_page_focused_step__stays_where_it_is_on_the_screen(lab, size, edge):
+    """The step is at an edge of the screen, or the page is scrolled as far as it goes."""
+    with _open(lab, _stale_node(_WAITING), size) as page:
+        for command, course in (
+            ("systemctl stop corosync corosync-qdevice pacemaker", _RESTART),
+            ("quorate confirm-off n2", [*_RESTART, _CONFIRMED]),
+        ):
+            page.focus_copy(command)
+            page.browser.value(f"{_FOCUSED}.scrollIntoView({{block: '{edge}'}})")
+            for facts in course:
+                before = page.top(_FOCUSED)
+                page.show(_stale_node(facts))
+                assert page.focused() == f"Copy {command}"
+                assert page.top(_FOCUSED) == pytest.approx(before, abs=1), (command, facts)
+
+        before = page.top(_FOCUSED)
+        page.server.kill()
+        page.browser.wait_text("quorate serve does not answer")
+        assert page.top(_FOCUSED) == pytest.approx(before, abs=1)
+
+
+def test_page_selected_path__stays_where_it_is_on_the_screen(lab):
+    with _open(lab, _stale_node(_WAITING), _PHONE) as page:
+        page.select("#remedy", _GUIDE)
+        for facts in _RESTART:
+            before = page.top(_SELECTED)
+            page.show(_stale_node(facts))
+            assert page.top(_SELECTED) == pytest.approx(before, abs=1), facts
+
+
+def test_page_scrolled_away__keeps_what_is_in_view_and_not_the_focus(lab):
+    second_list = "document.querySelectorAll('.steps')[1]"
+    with _open(lab, _stale_node(_WAITING), _PHONE) as page:
+        page.focus_copy("systemctl stop corosync corosync-qdevice pacemaker")
+        page.browser.value(f"{second_list}.scrollIntoView()")
+        for facts in _RESTART:
+            before = page.top(second_list)
+            page.show(_stale_node(facts))
+            assert page.top(second_list) == pytest.approx(before, abs=1), facts
+
+        page.focus_copy("quorate confirm-off n2")
+        page.browser.value("scrollTo(0, 0)")
+        for facts in _RESTART:
+            page.show(_stale_node(facts))
+            assert page.top("document.body") == 0, facts
+
+
+def test_page_end_of_the_steps__leaves_no_blank_space_and_shows_the_next_alarm(lab):
+    healthy = _status()
+    healthy["findings"] = [_finding("a")]
+    with _open(lab, healthy) as page:
+        height = page.on("body", "it.offsetHeight")
+        for edge in ("start", "end"):
+            page.show(_stale_node(_WAITING))
+            page.focus_copy("quorate confirm-off n2")
+            page.browser.value(f"{_FOCUSED}.scrollIntoView({{block: '{edge}'}})")
+            page.show(_stale_node(_CONFIRMED))
+            page.show(healthy)
+            assert page.on("body", "it.offsetHeight") == height
+
+        page.on("#findings details", "it.open = true")
+        page.focus_copy("fix a")
+        healthy["findings"].insert(0, _finding("wait", "problem", _PROCEDURE))
+        page.show(healthy)
+        assert page.top("document.body") == 0
 
 
 def test_page_ticking_text__keeps_a_selection_beside_the_number(lab):
