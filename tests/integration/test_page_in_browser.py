@@ -520,6 +520,15 @@ def test_page_what_if__has_no_tick_while_the_survivor_cannot_take_the_services(l
         ]
 
 
+def test_page_quorate_side__is_not_said_to_be_fit_for_services(lab):
+    with _open(lab, _stale_node(_CONFIRMED)) as page:
+        assert "may have old data" in page.browser.text()
+        assert (
+            page.on(".group.good", "[...it.querySelectorAll('p')].map((one) => one.textContent).join('')")
+            == "Has quorum"
+        )
+
+
 def test_page_stopped_manager__is_an_outage_but_no_service(lab):
     stopped = 'then "problem": "Pacemaker is not running on this node.", "stopped": true, "nodes": [], "services": []'
     day = [*_DAY, stopped, 'then "issues": [{"name": "Pacemaker", "cause": "no_manager"}]']

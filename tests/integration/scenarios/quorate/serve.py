@@ -515,18 +515,15 @@ def test_page_states__each_is_shown_on_a_desktop_and_a_phone(lab):
     first, second, third = (
         Serve(lab, host, "arb", number) for host, number in ((one.host, 1), (two.host, 2), (arbiter.host, 254))
     )
-    runs, stops = "Services can run here", "Too few votes"
-    both = ["good", runs, "n1 good: has vote", "n2 good: has vote"]
-    winner = ["good", runs, "n1 good: has vote"]
-    loser = ["bad", stops, "n2 bad: no vote"]
-    # The arbiter knows who has its vote, but not who has quorum.
-    holds = ["good", ""]
+    both = ["good", "", "n1 good: has vote", "n2 good: has vote"]
+    winner = ["good", "", "n1 good: has vote"]
+    loser = ["bad", "Too few votes", "n2 bad: no vote"]
     missing = ["unknown", "Switched off or cut off", "n2 unknown: unknown"]
     with Browser(lab.host("viewer", {"arb": GUEST + 1}), first.url) as browser:
         _look(browser, first, "node-healthy", ("good", "alpha is healthy"), "good", both)
         assert "If n2 fails, n1 keeps quorum." in browser.text(), f"what if: {browser.text()}"
         assert "quorate silence one_link" not in browser.text(), "advice is not folded away"
-        _look(browser, third, "arbiter-healthy", ("good", "alpha has the vote"), "good", holds + both[2:])
+        _look(browser, third, "arbiter-healthy", ("good", "alpha has the vote"), "good", both)
         assert not browser.value("document.querySelector('#filter').checkVisibility()"), "one cluster needs no search"
         assert browser.text().partition("Last 24 hours")[0].lower().count("has the vote") == 1
 
@@ -557,7 +554,7 @@ def test_page_states__each_is_shown_on_a_desktop_and_a_phone(lab):
             "arbiter-split",
             ("warn", "alpha is split"),
             "good",
-            holds + winner[2:],
+            winner,
             ["bad", "Should have lost quorum", "n2 bad: no vote"],
         )
         browser.wait_text("The arbiter voted for n1, because it has the lowest node ID.")
@@ -574,7 +571,7 @@ def test_page_states__each_is_shown_on_a_desktop_and_a_phone(lab):
             "node-arbiter-gone",
             ("warn", "has quorum"),
             "bad",
-            ["good", runs, "n1 bad: no contact", "n2 warn: no vote"],
+            ["good", "", "n1 bad: no contact", "n2 warn: no vote"],
         )
         for text in (browser.text(), " ".join(quorate(one).out.split())):
             assert text.count("lacks the arbiter's vote") + text.count("has no vote") == 1, f"the vote in {text}"
@@ -589,7 +586,7 @@ def test_page_states__each_is_shown_on_a_desktop_and_a_phone(lab):
             "arbiter-one-off",
             ("warn", "n2 is not connected"),
             "good",
-            holds + winner[2:],
+            winner,
             [*missing[:2], "n2 bad: no contact"],
         )
 
@@ -642,7 +639,7 @@ def test_page_services__shows_that_the_vote_follows_the_service(lab):
             ("warn", "has quorum"),
             "good",
             ["unknown", "Was running when the cluster split", "n1 unknown: unknown"],
-            ["good", "Services can run here", "n2 good: has vote"],
+            ["good", "", "n2 good: has vote"],
         )
         assert browser.value(_SERVICE_ROWS)[0][:2] == ["db", "Running on n2"]
         browser.check_clean()
