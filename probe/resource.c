@@ -32,7 +32,9 @@ struct name resource_service(const xmlNode *resource)
 
 bool resource_is_promoted(const xmlNode *resource)
 {
-    return xml_has(resource, "role", "Promoted") || xml_has(resource, "role", "Master");
+    const char *role = xml_attribute(resource, "role"); /* a rule may have it in small letters */
+
+    return strcasecmp(role, "Promoted") == 0 || strcasecmp(role, "Master") == 0;
 }
 
 bool resource_is_disabled(const xmlNode *resource)

@@ -86,6 +86,22 @@ def measure_priorities(scratch, _arguments):
     return prioritised <= 2 * plain
 
 
+def measure_preferences(scratch, _arguments):
+    host = Host("preferences", scratch)
+    state_file.install(host)
+
+    def median_s(preferred, question=None, runs=5):
+        state_file.write(host, state_file.replicated(16, 40, preferred))
+        return statistics.median(probe_cpu_s(host, question) for _ in range(runs))
+
+    plain, constrained = median_s(0), median_s(6)
+    print(
+        f"The probe with 16 nodes and 40 clones of Redis: {plain:.2f} s, and {constrained:.2f} s with 240 constraints "
+        f"(at most twice). With these, can-stop takes {median_s(6, 'shutdown', runs=1):.0f} s."
+    )
+    return constrained <= 2 * plain
+
+
 def run_status(node):
     """Returns the result and the CPU time of the status, including what it leaves running in the background."""
     children = pathlib.Path("/proc/thread-self/children")
@@ -120,7 +136,12 @@ def measure_status(scratch, _arguments):
 
 
 # Each part prints its figures, and returns whether they meet the target.
-PARTS = {"status": measure_status, "priorities": measure_priorities, "sizes": measure_sizes}
+PARTS = {
+    "status": measure_status,
+    "priorities": measure_priorities,
+    "preferences": measure_preferences,
+    "sizes": measure_sizes,
+}
 
 
 def main():

@@ -15,6 +15,8 @@ _GROUPED = _REDIS.replace("<primitive", f'<group id="g">{dummy("fs")}<primitive'
     "</clone>", "</group></clone>"
 )
 _SET_VERSION = """sh -c 'crm_attribute -n dc-version -v $(crm_simulate --version | awk "{ print \\$2; exit }")'"""
+_OPT_IN = "crm_attribute -n symmetric-cluster -v false"
+_IS_N1 = 'attribute="#uname" operation="eq" value="n1"'
 _MOVE = "crm_resource --move -r db-clone -N n1 --promoted"
 _EXPIRED = """<rsc_location id="old" rsc="db-clone" role="Promoted"><rule id="r" score="INFINITY" role="Promoted">
 <expression id="e" attribute="#uname" operation="eq" value="n1"/>
@@ -23,6 +25,16 @@ _EXPIRED = """<rsc_location id="old" rsc="db-clone" role="Promoted"><rule id="r"
 
 def _prefer(node, score, role="Promoted", resource="db-clone"):
     return location(resource, f"n{node}", score).replace('id="', f'role="{role}" id="{role}-')
+
+
+def _rule(expression, role='role="Promoted"', score='score="50"', resource="db-clone"):
+    return f"""<rsc_location id="by-rule" rsc="{resource}"><rule id="rule" {role} {score}>
+<expression id="expression" {expression}/></rule></rsc_location>"""
+
+
+def _allow(*scores):
+    """What lets the clone run on n1, n2 and so on, in an opt-in cluster."""
+    return "".join(location("db-clone", f"n{i}", score) for i, score in enumerate(scores, 1))
 
 
 def _stickiness(score):
@@ -52,6 +64,9 @@ def _preference(is_harmful, *arguments, **more):
     rule=_preference(True, _EXPIRED.replace("2020", "2037")),
     score_50=_preference(True, _prefer(1, 50)),
     mysql=_preference(True, _prefer(1, 50), db=_REDIS.replace("redis", "mysql")),
+    mariadb=_preference(True, _prefer(1, 150), db=_REDIS.replace("redis", "mariadb"), score=100),
+    valkey=_preference(True, _prefer(1, 50), db=_REDIS.replace("redis", "valkey")),
+    role_in_small_letters=_preference(True, _rule(_IS_N1, 'role="master"')),
     old_role_name=_preference(True, _prefer(1, 50, "Master")),
     of_the_primitive=_preference(True, _prefer(1, 50, resource="db")),
     in_group=_preference(True, _prefer(1, 5000), db=_GROUPED),
@@ -65,6 +80,10 @@ def _preference(is_harmful, *arguments, **more):
     unequal_scores=_preference(True, _prefer(1, 100) + _prefer(2, 50)),
     other_node=_preference(False, _prefer(2, "INFINITY")),
     banned_voters=_preference(False, _prefer(1, 50) + _ban("db-clone", 3, 4), score=101, ids=(1, 2, 3, 4)),
+    opt_in=_preference(False, _allow(100, 100), _OPT_IN, ids=(1, 2, 3, 4)),
+    opt_in_with_role=_preference(True, _allow(0, 0) + _prefer(1, 50), _OPT_IN, ids=(1, 2, 3, 4)),
+    role_allows_no_copy=_preference(False, _allow(100, 100) + _prefer(3, 0), _OPT_IN, ids=(1, 2, 3, 4)),
+    move_to_the_other_node=_preference(False, _allow(100, 100) + _prefer(2, "INFINITY"), _OPT_IN),
     address=_preference(False, _FOLLOWER + location("web", "n1", "INFINITY")),
     unrelated=_preference(False, location("web", "n1", "INFINITY")),
     clone=_preference(None, location("db-clone", "n1", "INFINITY")),
@@ -82,7 +101,7 @@ def test_move_is_reported_while_its_lifetime_runs(probe, tmp_path):
     assert found == [("db", "n1")] * is_displaced
 
 
-@_cases(paf="pgsqlms", mariadb="mariadb", similar_name="mysql-proxy")
+@_cases(paf="pgsqlms", galera="galera", similar_name="mysql-proxy")
 def test_preference_of_another_agent_is_not_reported(probe, tmp_path, case):
     assert _return(probe, tmp_path, _prefer(1, "INFINITY"), db=_REDIS.replace("redis", case))[0] == []
 
@@ -92,3 +111,8 @@ def test_strongest_preference_is_named_on_a_healthy_day(probe):
     constraints = _prefer(1, 50) + location("db-clone", "n1", 1)
     answer = probe(_REDIS.replace("redis", "mysql"), (1, 2), _scores(3601, 3600), constraints=constraints)
     assert [(one["node"], one["constraint"]) for one in answer["preferences"]] == [("n1", "Promoted-db-clone-n1")]
+
+
+def test_weaker_preference_is_named_beside_the_stronger(probe):
+    answer = probe(_REDIS, (1, 2), _scores(2, 2), constraints=_prefer(1, 50) + _prefer(2, 100))
+    assert [one["constraint"] for one in answer["preferences"]] == ["Promoted-db-clone-n1", "Promoted-db-clone-n2"]

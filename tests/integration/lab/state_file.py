@@ -10,6 +10,7 @@ from . import pacemaker
 from .host import Host
 
 _AGENT = 'class="ocf" provider="pacemaker" type="Dummy"'
+_REDIS = 'class="ocf" provider="heartbeat" type="redis"'
 _INSTALL = """
 mkdir -p /run/tools /var/lib/pacemaker/cib
 for tool in crm_mon cibadmin; do
@@ -38,6 +39,13 @@ def _result(name: str, call: int, task: str, code: int, interval_ms: int = 0) ->
     )
 
 
+def _online(i: int, histories: str, attributes: str = "") -> str:
+    return (
+        f'<node_state id="{i}" uname="n{i}" in_ccm="true" crmd="online" join="member" expected="member">{attributes}'
+        f'<lrm id="{i}"><lrm_resources>{histories}</lrm_resources></lrm></node_state>'
+    )
+
+
 def _node_state(i: int, names: Sequence[str], running: Sequence[str]) -> str:
     histories = ""
     for name in names:
@@ -46,10 +54,7 @@ def _node_state(i: int, names: Sequence[str], running: Sequence[str]) -> str:
         else:
             results = _result(name, 1, "monitor", 7)
         histories += f'<lrm_resource id="{name}" {_AGENT}>{results}</lrm_resource>'
-    return (
-        f'<node_state id="{i}" uname="n{i}" in_ccm="true" crmd="online" join="member" expected="member">'
-        f'<lrm id="{i}"><lrm_resources>{histories}</lrm_resources></lrm></node_state>'
-    )
+    return _online(i, histories)
 
 
 def settled(nodes: int, resources: int, constraints: str = "", **meta: Any) -> str:
@@ -59,6 +64,30 @@ def settled(nodes: int, resources: int, constraints: str = "", **meta: Any) -> s
     ids, names = range(1, nodes + 1), [f"r{i + 1}" for i in range(resources)]
     configured = "".join(_resource(name, {"resource-stickiness": 1, **meta}) for name in names)
     status = "".join(_node_state(i, names, names[i - 1 :: nodes]) for i in ids)
+    return pacemaker.cib(ids, configured, constraints, status=status).replace("<cib ", '<cib dc-uuid="1" ')
+
+
+def _redis_state(i: int, names: Sequence[str], promoted: Sequence[str]) -> str:
+    results = {name: _result(name, 1, "promote" if name in promoted else "start", 0) for name in names}
+    histories = "".join(f'<lrm_resource id="{name}" {_REDIS}>{results[name]}</lrm_resource>' for name in names)
+    scores = "".join(f'<nvpair id="n{i}-{name}" name="master-{name}" value="101"/>' for name in names)
+    attributes = f'<instance_attributes id="status-{i}">{scores}</instance_attributes>'
+    return _online(i, histories, f'<transient_attributes id="{i}">{attributes}</transient_attributes>')
+
+
+def replicated(nodes: int, clones: int, preferred: int) -> str:
+    """Returns a CIB of Redis clones with a copy on every node. r1 is promoted on n1, r2 on n2, and so on in turn.
+
+    The role prefers `preferred` nodes from there on, but by too little to outweigh the agent's score."""
+    ids, names = range(1, nodes + 1), [f"r{i + 1}" for i in range(clones)]
+    configured = constraints = ""
+    for i, name in enumerate(names):
+        primitive = f'<primitive id="{name}" {_REDIS}/>'
+        configured += f'<clone id="{name}-clone">{pacemaker.meta(name, promotable="true")}{primitive}</clone>'
+        for k in range(preferred):
+            constraint = pacemaker.location(f"{name}-clone", f"n{(i + k) % nodes + 1}", 50)
+            constraints += constraint.replace(" rsc=", ' role="Promoted" rsc=')
+    status = "".join(_redis_state(i, names, names[i - 1 :: nodes]) for i in ids)
     return pacemaker.cib(ids, configured, constraints, status=status).replace("<cib ", '<cib dc-uuid="1" ')
 
 
