@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Asks Pacemaker's scheduler what would be left without a node. crm_simulate works on a copy of the CIB, so
- * the cluster is never changed. The copy contains passwords, and therefore exists only in memory.
+ * Asks Pacemaker's scheduler what would be left without a node, and what would happen at its return.
+ * crm_simulate works on a copy of the CIB, so the cluster is never changed. The copy contains passwords, and
+ * therefore exists only in memory.
  */
 #include "probe/simulate.h"
 
@@ -24,9 +25,21 @@
 #define TRANSITIONS_MAX 4
 /* A promotion score that no common agent exceeds for a healthy replica. */
 #define GOOD_SCORE "10000"
+/*
+ * What a node does not have when it is back at work. A reboot clears its failures, its promotion scores, and
+ * the history that it had when it left. A standby or maintenance ends sooner or later.
+ */
+#define ENDS_WITH_REBOOT                                                                                     \
+    "//*[@uname='%1$s']//lrm_resource[../../../@join!='member' or *[contains(@id, '_last_failure_')]] | "    \
+    "//node_state[@uname='%1$s']//*[starts-with(@name, 'master-') or starts-with(@name, 'fail-count-')] | "  \
+    "//*[@uname='%1$s']//*[@name='shutdown' or @name='standby' or @name='maintenance'] | "                   \
+    "//crm_config//*[@name='maintenance-mode']"
 
-/* Simulates transitions on the CIB file until it is stable. Returns the roles_list(), or NULL on failure. */
-static json_t *settle(const char *path, const char *except, int transitions)
+/*
+ * Simulates transitions on the CIB file until it is stable, and appends each to `record`, if there is one.
+ * Returns the roles_list(), or NULL on failure.
+ */
+static json_t *settle(const char *path, const char *except, int transitions, xmlNode *record)
 {
     xmlNodeSet *resources;
     xmlDoc *result = NULL;
@@ -40,6 +53,8 @@ static json_t *settle(const char *path, const char *except, int transitions)
             return NULL;
         if (!xml_exists(result, "/*/transition/rsc_action"))
             break;
+        if (record != NULL)
+            xmlAddChild(record, xmlCopyNode(xml_first(result, "/*/transition"), true));
     }
     resources = xml_select(result, "/*/revised_cluster_status/" SERVICES);
     roles = xml_exists(result, "/*/revised_cluster_status") ? roles_list(resources, except) : NULL;
@@ -63,6 +78,19 @@ static xmlNode *child_of(xmlNode *parent, const char *name)
     return xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
 }
 
+/* Returns the CIB's state of a node that crm_mon names. It is made if Pacemaker has not seen the node. */
+static xmlNode *state_of(xmlDoc *cib, const xmlNode *node)
+{
+    xmlNode *found = xml_first(cib, "/cib/status/node_state[@uname='%s']", xml_attribute(node, "name"));
+
+    if (found == NULL) {
+        found = xmlNewChild(xml_first(cib, "/cib/status"), NULL, BAD_CAST "node_state", NULL);
+        set_attribute(found, "id", xml_attribute(node, "id"));
+        set_attribute(found, "uname", xml_attribute(node, "name"));
+    }
+    return found;
+}
+
 static void set_node_attribute(xmlNode *node_state, const char *name, const char *value)
 {
     xmlNode *set = child_of(child_of(node_state, "transient_attributes"), "instance_attributes");
@@ -81,6 +109,14 @@ static void set_node_attribute(xmlNode *node_state, const char *name, const char
     set_attribute(pair, "value", value);
 }
 
+static void set_score(xmlNode *node_state, const char *resource, const char *score)
+{
+    char attribute[2 * SERVICES_TEXT_SIZE];
+
+    snprintf(attribute, sizeof(attribute), "master-%s", resource);
+    set_node_attribute(node_state, attribute, score);
+}
+
 /*
  * Sets the attribute by which a node asks to shut down. We avoid crm_simulate --node-down, because it skips
  * stopping the resources, and a stop may be blocked.
@@ -96,19 +132,12 @@ static void request_shutdown(xmlNode *node_state)
 /* Replaces the promotion score of each instance whose data may be out of date. */
 static void replace_bad_scores(const struct state *state, xmlDoc *cib, const char *score)
 {
-    xmlNodeSet *states = xml_select(cib, "/cib/status/node_state");
-
     for (int i = 0; i < state->places->nodeNr; i++) {
         const xmlNode *place = state->places->nodeTab[i];
-        xmlNode *node_state = xml_find(states, "uname", xml_attribute(place, "name"));
-        char attribute[2 * SERVICES_TEXT_SIZE];
 
-        if (node_state == NULL || !replica_has_bad_score(state, place))
-            continue;
-        snprintf(attribute, sizeof(attribute), "master-%s", xml_attribute(place->parent, "id"));
-        set_node_attribute(node_state, attribute, score);
+        if (replica_has_bad_score(state, place))
+            set_score(state_of(cib, place), xml_attribute(place->parent, "id"), score);
     }
-    xmlXPathFreeNodeSet(states);
 }
 
 static json_t *roles_without(const struct state *state, xmlDoc *cib, const char *path, const char *node)
@@ -120,25 +149,24 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
      */
     bool locks = shuts_down && cib_is_true(cib_option(state->options, "shutdown-lock"));
     xmlDoc *copy = xmlCopyDoc(cib, true);
-    xmlNodeSet *states = xml_select(copy, "/cib/status/node_state");
+    xmlNode *node_state = state_of(copy, xml_find(state->nodes, "name", node));
     json_t *roles = NULL;
 
     if (shuts_down)
-        request_shutdown(xml_find(states, "uname", node));
+        request_shutdown(node_state);
     else
         /*
          * Mark the node as failed, as --node-fail would. We avoid that option, because with it Pacemaker 3.0
          * omits the result from its XML.
          */
-        set_attribute(xml_find(states, "uname", node), "in_ccm", "false");
+        set_attribute(node_state, "in_ccm", "false");
     /* Try without schema validation first, which is faster. Pacemaker 3 deprecates that, hence the retry. */
     for (int i = 0; i < 2 && roles == NULL; i++) {
         set_attribute(xmlDocGetRootElement(copy), "validate-with",
                       i == 0 ? "none" : xml_attribute(xmlDocGetRootElement(cib), "validate-with"));
         if (xmlSaveFile(path, copy) > 0)
-            roles = settle(path, node, locks ? 1 : TRANSITIONS_MAX);
+            roles = settle(path, node, locks ? 1 : TRANSITIONS_MAX, NULL);
     }
-    xmlXPathFreeNodeSet(states);
     xmlFreeDoc(copy);
     return roles;
 }
@@ -149,23 +177,19 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
  */
 static bool assume_scores(const struct state *state, xmlDoc *cib, const char *service)
 {
-    xmlNodeSet *states = xml_select(cib, "/cib/status/node_state");
-    char attribute[2 * SERVICES_TEXT_SIZE];
     bool has_assumed = false;
 
-    snprintf(attribute, sizeof(attribute), "master-%s", service);
-    for (int i = 0; i < states->nodeNr; i++) {
-        const char *node = xml_attribute(states->nodeTab[i], "uname");
+    for (int i = 0; i < state->nodes->nodeNr; i++) {
+        const xmlNode *node = state->nodes->nodeTab[i];
 
-        if (!xml_has(xml_find(state->nodes, "name", node), "online", "true") ||
+        if (!xml_has(node, "online", "true") ||
             xml_exists(state->status,
                        "/*/resources//resource[@id='%s' and @role!='Starting']/node[@name='%s']", service,
-                       node))
+                       xml_attribute(node, "name")))
             continue;
-        set_node_attribute(states->nodeTab[i], attribute, "1");
+        set_score(state_of(cib, node), service, "1");
         has_assumed = true;
     }
-    xmlXPathFreeNodeSet(states);
     return has_assumed;
 }
 
@@ -279,6 +303,94 @@ static void add_losses(const struct state *state, const struct outcome *outcome,
     }
 }
 
+/*
+ * Sets the promotion score that the agent gives while a node returns. mysql gives 2 to the primary, and 1 to
+ * a replica even while it lags. mariadb gives 100 to the primary, and like Redis, none to a lagging replica.
+ */
+static void set_score_at_return(xmlNode *node_state, const xmlNode *resource, bool is_returning)
+{
+    if (strstr(xml_attribute(resource, "resource_agent"), ":mysql") != NULL)
+        set_score(node_state, resource_id(resource).text, is_returning ? "1" : "2");
+    else if (strstr(xml_attribute(resource, "resource_agent"), ":mariadb") != NULL && !is_returning)
+        set_score(node_state, resource_id(resource).text, "100");
+}
+
+/* Changes the CIB as a reboot of `node` would, which takes the guest nodes of its bundles along. */
+static void reboot(const struct state *state, xmlDoc *cib, const xmlNode *node, const xmlNodeSet *resources)
+{
+    xmlNode *node_state = state_of(cib, node), *gone;
+
+    /* Attributes such as ping's are soon set again. A stopped node has lost them, so we assume a peer's. */
+    if (!xml_has(node, "online", "true"))
+        xmlAddChild(child_of(node_state, "transient_attributes"),
+                    xmlCopyNode(xml_first(cib, "//node_state[@join='member']/transient_attributes/*"), true));
+    for (int i = 0; i < state->nodes->nodeNr; i++) {
+        const xmlNode *one = state->nodes->nodeTab[i];
+        bool is_returning = state_host_of(state, one) == node;
+
+        while (is_returning &&
+               (gone = xml_first(cib, ENDS_WITH_REBOOT, xml_attribute(one, "name"))) != NULL) {
+            xmlUnlinkNode(gone);
+            xmlFreeNode(gone);
+        }
+        for (int r = 0; r < resources->nodeNr; r++)
+            set_score_at_return(state_of(cib, one), resources->nodeTab[r], is_returning);
+    }
+    set_attribute(node_state, "in_ccm", "true");
+    set_attribute(node_state, "crmd", "online");
+    set_attribute(node_state, "join", "member");
+    set_attribute(node_state, "expected", "member");
+}
+
+/*
+ * Lets `node` return to the CIB file in which it is down, and adds an issue for each of the `resources` whose
+ * primary is then demoted. Even if the simulator promotes that node again, a real one has lost its score
+ * meanwhile, and so the old copy may win. Returns false if the simulation has failed.
+ */
+static bool simulate_return(const struct state *state, const char *path, const xmlNode *node,
+                            const xmlNodeSet *resources, json_t *issues)
+{
+    const char *name = xml_attribute(node, "name");
+    xmlDoc *cib = xmlReadFile(path, NULL, PARSE_OPTIONS);
+    json_t *away, *back = NULL;
+
+    if (cib == NULL)
+        return false;
+    reboot(state, cib, node, resources);
+    away = roles_without(state, cib, path, name);
+    xmlFreeDoc(cib);
+    cib = xmlReadFile(path, NULL, PARSE_OPTIONS);
+    if (away != NULL && cib != NULL) {
+        set_node_attribute(state_of(cib, node), "shutdown", "0");
+        if (xmlSaveFile(path, cib) > 0)
+            back = settle(path, name, TRANSITIONS_MAX, xmlDocGetRootElement(cib));
+    }
+    for (int i = 0; back != NULL && i < resources->nodeNr; i++) {
+        if (xml_exists(cib, "/cib/transition/*[@op='demote' and starts-with(concat(@resource, ':'), '%s:')]",
+                       resource_id(resources->nodeTab[i]).text))
+            issue_add(issues, resource_service(resources->nodeTab[i]).text, "preferred", name, false);
+    }
+    xmlFreeDoc(cib);
+    json_decref(away);
+    json_decref(back);
+    return back != NULL;
+}
+
+/* Calls simulate_return(), unless all agents compare their copies, or a constraint is already named. */
+static bool try_return(const struct state *state, const char *path, const xmlNode *node, json_t *issues)
+{
+    xmlNodeSet *resources = replica_list_blind(state);
+    json_t *named = json_array();
+    bool has_worked;
+
+    replica_add_preferences(state, xml_attribute(node, "name"), named);
+    has_worked = resources->nodeNr == 0 || json_array_size(named) > 0 ||
+                 simulate_return(state, path, node, resources, issues);
+    xmlXPathFreeNodeSet(resources);
+    json_decref(named);
+    return has_worked;
+}
+
 /* Simulates the loss of one node, and adds the issues. Returns false if the simulation has failed. */
 static bool try_node(const struct state *state, xmlDoc *cib, const char *path, const char *node,
                      json_t *before, json_t *issues)
@@ -306,23 +418,16 @@ static bool is_online_member(const xmlNode *node)
 }
 
 /*
- * Returns whether the forecast has to cover this node. One for a shutdown is never saved, so it may skip the
- * nodes that the caller has not asked about. It skips none unless it finds the caller's node, because a
- * forecast without issues means "Yes".
+ * Simulates the loss of each member, after letting pending starts and moves complete. A forecast for a
+ * shutdown is never saved, so it may skip the nodes that the caller has not asked about. It skips none unless
+ * it finds the caller's node, because a forecast without issues means "Yes". It also covers the return of
+ * that node, even if Pacemaker is stopped there.
  */
-static bool is_asked_about(const struct state *state, const xmlNode *node)
-{
-    const char *id = getenv(SERVICES_FORECAST_NODE_VARIABLE);
-
-    if (!forecast_is_for("shutdown") || id == NULL || !is_online_member(xml_find(state->nodes, "id", id)))
-        return true;
-    return xml_has(node, "id", id);
-}
-
-/* Simulates the loss of each member in question, after letting pending starts and moves complete. */
 static bool try_each_node(const struct state *state, const char *path, json_t *issues)
 {
-    json_t *before = settle(path, "", TRANSITIONS_MAX);
+    const char *id = forecast_is_for("shutdown") ? getenv(SERVICES_FORECAST_NODE_VARIABLE) : NULL;
+    const xmlNode *asked = id != NULL ? xml_find(state->nodes, "id", id) : NULL;
+    json_t *before = settle(path, "", TRANSITIONS_MAX, NULL);
     xmlDoc *cib = xmlReadFile(path, NULL, PARSE_OPTIONS);
     bool has_worked = before != NULL && cib != NULL;
 
@@ -335,8 +440,13 @@ static bool try_each_node(const struct state *state, const char *path, json_t *i
     for (int i = 0; has_worked && json_object_size(before) > 0 && i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
 
-        if (is_online_member(node) && is_asked_about(state, node))
+        if (is_online_member(node) && (node == asked || !is_online_member(asked)))
             has_worked = try_node(state, cib, path, xml_attribute(node, "name"), before, issues);
+        else if (node == asked)
+            has_worked = xmlSaveFile(path, cib) > 0;
+        if (has_worked && forecast_is_for("shutdown") &&
+            (node == asked || (asked == NULL && is_online_member(node))))
+            has_worked = try_return(state, path, node, issues);
     }
     xmlFreeDoc(cib);
     json_decref(before);

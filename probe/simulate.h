@@ -8,7 +8,7 @@
 
 #include "probe/state.h"
 
-/* Adds an issue for each service that would be lost with a node. Returns false if a tool has failed. */
+/* Adds an issue for each service that a node's loss or return would harm. Returns false if a tool fails. */
 bool simulate_losses(const struct state *state, json_t *issues);
 
 #endif

@@ -41,7 +41,7 @@ def probe_fixture(tmp_path):
         cib.write_text(pacemaker.cib(ids, resources, **more), encoding="ascii")
         run([*"crm_simulate -x cib.xml -O cib.xml -S".split(), "--quorum=true", *(f"--node-up=n{i}" for i in ids)])
         # The simulator takes a guest or remote node for a member of the cluster.
-        cib.write_text(re.sub('<node id="(b-0|r1)".*', "", cib.read_text()))
+        cib.write_text(re.sub('<node id="(b-.|r1)".*', "", cib.read_text()))
         for command in then:
             run(shlex.split(command.replace("NOW", str(int(time.time())))))
         question = {"QUORATE_FORECAST": forecast, "QUORATE_FORECAST_NODE_ID": about}
