@@ -153,7 +153,7 @@ static void ask_for_shutdown(struct facts *facts)
     const struct node_facts *node = can_stop_find_node(&facts->core, stopping_node);
 
     /* With a cached answer, can-stop says that the probe is late. */
-    if (node == NULL || !node->is_member || facts->services.is_cached)
+    if (node == NULL || (!node->is_member && !facts->services.has_promotable) || facts->services.is_cached)
         return;
     export_node_id(SERVICES_FORECAST_NODE_VARIABLE, node->id);
     run_in_foreground(facts, "shutdown", MAX(LONG_WAIT_MS, facts->timeout_ms));

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/doctor/replication.h"
 #include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/facts/settings.h"
@@ -54,6 +55,26 @@ static enum can_stop find_harm(const struct facts *facts, const struct node_fact
     return can_stop_is_worse(placement, data) ? placement : data;
 }
 
+/* A reboot starts a stopped Pacemaker. Only a node that sees a running primary knows that to be safe. */
+static void consider_start(const struct facts *facts, const struct node_facts *node,
+                           struct stop_advice *advice)
+{
+    const struct services_node *place = services_node(facts, node);
+    bool is_stopped = place != NULL ? place->reason == REASON_STOPPED : facts->services.node_count > 0;
+    struct words why = {0};
+
+    if (node->id == facts->core.own_id && facts->services.is_stopped)
+        SAY(why.text,
+            "Pacemaker is stopped here, and a reboot starts it, which may get an old copy promoted. Ask a "
+            "node that runs Pacemaker, with `quorate can-stop %s`. If none does, run `quorate doctor`.",
+            words_shell(node->name).text);
+    else if ((is_stopped || !node->is_member) && !outages_have_primary(facts))
+        SAY(why.text,
+            "No primary is known to run, so a reboot may get an old copy promoted. Run `quorate doctor`.");
+    if (why.text[0] != '\0')
+        object(advice, CAN_STOP_UNKNOWN, why.text);
+}
+
 static void consider_services(const struct facts *facts, const struct node_facts *node,
                               struct stop_advice *advice)
 {
@@ -63,11 +84,8 @@ static void consider_services(const struct facts *facts, const struct node_facts
 
     if (report->is_cached)
         object(advice, CAN_STOP_UNKNOWN, SERVICES_PROBE_LATE " Try a longer --timeout.");
-    if (node->id == facts->core.own_id && stale_may_have_promotable(facts) &&
-        last_primary_find(facts).is_side_unseen)
-        object(advice, CAN_STOP_UNKNOWN,
-               "Pacemaker is stopped here, and a reboot starts it, which may get an old copy promoted. Ask a "
-               "node that runs Pacemaker.");
+    if (stale_may_have_promotable(facts))
+        consider_start(facts, node, advice);
     /*
      * Do not object if the resource manager is stopped here and nothing runs. Stopping Pacemaker first is the
      * usual way to shut a node down. Without pve-cluster, however, we cannot see whether the nodes provide
@@ -252,7 +270,8 @@ static void add_start_order(const struct facts *facts, const struct node_facts *
         return;
     if (advice->answer != CAN_STOP_YES && 2 * current.count <= facts_count_configured(&facts->core))
         add_order_after_stop(facts, current, advice);
-    else if (advice->answer == CAN_STOP_YES && stale_rule_is_in_force(facts) && may_run_alone)
+    else if (advice->answer == CAN_STOP_YES && stale_rule_is_in_force(facts) && may_run_alone &&
+             facts_device_is_configured(facts))
         SAY(advice->text, " %s will be stale, and get no vote until it has rejoined.", node->name);
 }
 
@@ -279,10 +298,11 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
     if (node == NULL || node->is_member)
         add_missing(facts, node, advice);
     SAY(advice->quorum, "%s", strchr(advice->text, ' ') + 1);
-    if (node != NULL && node->is_member) {
+    /* The reboot of a missing node brings its old copy back, too. */
+    if (node != NULL && (node->is_member || stale_may_have_promotable(facts)))
         consider_services(facts, node, advice);
+    if (node != NULL && node->is_member)
         add_start_order(facts, node, advice);
-    }
 }
 
 /*
