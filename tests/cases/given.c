@@ -115,7 +115,7 @@ static const struct field fields[] = {
     FACT(core.loopback_address), FACT(core.reload_refused), FACT(core.reload_error),
     FACT(core.interfaces[1].name), FACT(core.interfaces[1].mtu), FACT(core.ring.messages),
     FACT(core.ring.sent_again), FACT(core.ring.token_ms), FACT(core.ring.consensus_ms),
-    FACT(core.ring.pause_ms), FACT(core.ring.tokens_lost),
+    FACT(core.ring.pause_ms), FACT(core.ring.tokens_lost), FACT(core.device_votes),
 
     NODE(name), NODE(votes), NODE(configured_votes), NODE(config_version), NODE(has_device),
     NODE(has_device_vote), NODE(has_registered_device),

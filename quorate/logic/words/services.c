@@ -341,7 +341,7 @@ void services_rule(const struct facts *facts, char *text, size_t size)
     bool unweighed[FACTS_NODES_MAX] = {0};
     struct words names;
 
-    if (!device->connected || !core->quorate ||
+    if (!facts_device_is_configured(facts) || !device->connected || !core->quorate ||
         (facts->services.manager[0] == '\0' && facts->services.problem[0] == '\0' &&
          !device->weight.is_known))
         return;

@@ -108,7 +108,8 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size)
     bool may_matter = is_replicated(facts) || stale_may_have_promotable(facts);
     char rule[FACTS_WHY_SIZE] = "";
 
-    if (!facts->device.connected || (stale_rule_blocker(facts) != NULL && is_set(facts)))
+    if (!facts_device_is_configured(facts) || !facts->device.connected ||
+        (stale_rule_blocker(facts) != NULL && is_set(facts)))
         return;
     if (stale_rule_blocker(facts) != NULL)
         SAY(rule, "A node that has missed writes can get the vote, because %s.", stale_rule_blocker(facts));

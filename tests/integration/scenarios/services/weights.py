@@ -12,7 +12,7 @@ from build_info import SRC
 from lab import admin, doctor
 from lab.group import Group
 from lab.host import wait_gone
-from lab.our_device import split, status
+from lab.our_device import reload, split, status
 from lab.services import FOLLOWS, set_probe, set_weight, wait_says, wait_weight, wait_weights
 from lab.wait import now_ns, wait_for
 
@@ -55,6 +55,21 @@ def test_services_win__partition_that_runs_them_gets_the_vote(lab, algorithm, we
     wait_says(
         cluster.nodes[1], f"voted for {names}, because {'it runs' if winners == [2] else 'they run'} the services."
     )
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_services_without_device_section__status_promises_nothing_of_the_arbiter(lab):
+    """The devices keep running after a reload has removed their section."""
+    lab.arbiter()
+    cluster = lab.cluster(nodes=2)
+    for node in cluster.nodes.values():
+        doctor.own_etc(node)
+        set_probe(node, """echo '{"weight": 1, "promotable": true}'""")
+    wait_says(cluster.nodes[1], FOLLOWS, "no vote until")
+    cluster.config.device = False
+    reload(cluster, 1)
+    text = wait_says(cluster.nodes[1], "Add a node, or an arbiter")
+    assert FOLLOWS not in text and "no vote until" not in text, text
 
 
 def test_services_win_after_takeover__next_arbiter_knows_the_weights(lab):
