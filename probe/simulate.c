@@ -26,14 +26,14 @@
 /* A promotion score that no common agent exceeds for a healthy replica. */
 #define GOOD_SCORE "10000"
 /*
- * What a node does not have when it is back at work. A reboot clears its failures, its promotion scores, and
- * the history that it had when it left. A standby or maintenance ends sooner or later.
+ * What no longer holds a node back after its reboot. That clears its failures, health and promotion scores,
+ * and the history that it had when it left. A standby, and any maintenance, ends sooner or later.
  */
 #define ENDS_WITH_REBOOT                                                                                     \
     "//*[@uname='%1$s']//lrm_resource[../../../@join!='member' or *[contains(@id, '_last_failure_')]] | "    \
     "//node_state[@uname='%1$s']//*[starts-with(@name, 'master-') or starts-with(@name, 'fail-count-')] | "  \
-    "//*[@uname='%1$s']//*[@name='shutdown' or @name='standby' or @name='maintenance'] | "                   \
-    "//crm_config//*[@name='maintenance-mode']"
+    "//*[@uname='%1$s']//*[@name='shutdown' or @name='standby' or starts-with(@name, '#health')] | "         \
+    "//nvpair[@name='maintenance-mode' or @name='maintenance' or @name='is-managed']"
 
 /*
  * Simulates transitions on the CIB file until it is stable, and appends each to `record`, if there is one.
@@ -318,12 +318,14 @@ static void set_score_at_return(xmlNode *node_state, const xmlNode *resource, bo
 /* Changes the CIB as a reboot of `node` would, which takes the guest nodes of its bundles along. */
 static void reboot(const struct state *state, xmlDoc *cib, const xmlNode *node, const xmlNodeSet *resources)
 {
+    const char *name = xml_attribute(node, "name");
     xmlNode *node_state = state_of(cib, node), *gone;
+    xmlNode *of_peer =
+        xml_first(cib, "//*[@uname!='%s' and not(@remote_node)]/*[*/*[starts-with(@name, 'master-')]]", name);
 
-    /* Attributes such as ping's are soon set again. A stopped node has lost them, so we assume a peer's. */
-    if (!xml_has(node, "online", "true"))
-        xmlAddChild(child_of(node_state, "transient_attributes"),
-                    xmlCopyNode(xml_first(cib, "//node_state[@join='member']/transient_attributes/*"), true));
+    /* Attributes such as ping's come back. Where no copy runs, they may be gone or bad, so take a peer's. */
+    if (of_peer != NULL && !xml_exists(state->status, "//clone[@multi_state='true']//node[@name='%s']", name))
+        xmlFreeNode(xmlReplaceNode(child_of(node_state, "transient_attributes"), xmlCopyNode(of_peer, true)));
     for (int i = 0; i < state->nodes->nodeNr; i++) {
         const xmlNode *one = state->nodes->nodeTab[i];
         bool is_returning = state_host_of(state, one) == node;

@@ -19,6 +19,7 @@ _PATTERN = '<rsc_location id="pattern" rsc-pattern="^db-" role="Promoted" node="
 _IN_SET = """<rsc_location id="set" node="n1" score="50"><resource_set id="s" role="Promoted">
 <resource_ref id="db-clone"/></resource_set></rsc_location>"""
 _NEEDS_PING = _rule('attribute="pingd" operation="not_defined"', "", 'score="-INFINITY"').replace('id="', 'id="ping-')
+_PING_WORKS = _NEEDS_PING.replace('operation="not_defined"', 'operation="ne" value="1"')
 _BY_PING = _rule('attribute="pingd" operation="defined"', score='score-attribute="pingd"')
 _WEB_ON_N1 = location("web", "n1", "INFINITY")
 
@@ -87,18 +88,36 @@ def test_forecast_objects_only_if_the_scheduler_would_displace_the_primary(probe
 _HEALTHY = [_set(1, "master-db", 2), _set(2, "master-db", 2), SETTLE]
 
 
+def _switch_and_set(*attributes):
+    """n2 has become the primary although n1 is preferred, and stays that only because of an attribute."""
+    return [_set(2, "master-db", 99), SETTLE, *attributes, *_HEALTHY]
+
+
 @_cases(
     failure=_give_up("db", 1),
-    standby=["crm_attribute -N n1 -n standby -v on", SETTLE],
-    standby_until_the_reboot=[_set(1, "standby", "on"), SETTLE],
+    standby=["crm_attribute -N n1 -n standby -v on"],
+    standby_until_the_reboot=[_set(1, "standby", "on")],
+    unhealthy=["crm_attribute -n node-health-strategy -v migrate-on-red", _set(1, "#health-memory", "red")],
+    lost_ping=[_set(1, "pingd", 0)],
     never_seen=[f"{SETTLE} --node-down n1", "cibadmin --delete --xpath //node_state[@id=1]"],
-    maintenance=[_set(2, "master-db", 99), SETTLE, "crm_attribute -n maintenance-mode -v true", *_HEALTHY],
+    maintenance=_switch_and_set("crm_attribute -n maintenance-mode -v true"),
+    primary_in_maintenance=_switch_and_set("crm_attribute -N n2 -n maintenance -v true"),
+    unmanaged=_switch_and_set("crm_resource -r db-clone --meta -p is-managed -v false"),
 )
-@pytest.mark.parametrize("constraints", ["", _rule(_NOT_N2)], ids=["ordinary", "preferred"])
-def test_what_holds_a_copy_back_for_now_hides_no_preference(probe, case, constraints):
-    answer = probe(_REDIS, (1, 2), [*_HEALTHY, *case, SETTLE], "shutdown", "1", constraints=constraints)
+@pytest.mark.parametrize("preference", ["", _rule(_NOT_N2)], ids=["ordinary", "preferred"])
+def test_what_holds_a_copy_back_for_now_hides_no_preference(probe, case, preference):
+    then = [_set(1, "pingd", 1), _set(2, "pingd", 1), *_HEALTHY, *case, SETTLE]
+    answer = probe(_REDIS, (1, 2), then, "shutdown", "1", constraints=preference + _PING_WORKS)
     assert [one["node"] for one in answer["services"] if one["promoted"]] == ["n2"]
-    assert _objections(answer) == ["db"] * bool(constraints)
+    assert _objections(answer) == ["db"] * bool(preference)
+
+
+@_cases(interleaved=("true", []), not_interleaved=("false", ["db"]))
+def test_restart_of_the_primary_at_a_return_is_an_objection(probe, case):
+    resources = f'{_REDIS}<clone id="ping-clone">{dummy("ping")}</clone>'
+    order = '<rsc_order id="o" first="ping-clone" then="db-clone"/>'
+    then = [f"crm_resource -r db-clone --meta -p interleave -v {case[0]}", *_HEALTHY]
+    assert _objections(probe(resources, (1, 2), then, "shutdown", "1", constraints=order)) == case[1]
 
 
 @pytest.mark.parametrize("constraints", ["", _NEEDS_PING + _rule(_NOT_N2)], ids=["ordinary", "preferred"])

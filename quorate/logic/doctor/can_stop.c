@@ -55,12 +55,16 @@ static enum can_stop find_harm(const struct facts *facts, const struct node_fact
     return can_stop_is_worse(placement, data) ? placement : data;
 }
 
-/* A reboot starts a stopped Pacemaker. Only a node that sees a running primary knows that to be safe. */
+/*
+ * A reboot starts a stopped Pacemaker, and clears the failure that may keep an old copy down. Only a node
+ * that sees a running primary knows that to be safe.
+ */
 static void consider_start(const struct facts *facts, const struct node_facts *node,
                            struct stop_advice *advice)
 {
     const struct services_node *place = services_node(facts, node);
     bool is_stopped = place != NULL ? place->reason == REASON_STOPPED : facts->services.node_count > 0;
+    bool is_down = outages_list(facts, STATES(SERVICE_DOWN)).count > 0 && outages_lack_primary(facts);
     struct words why = {0};
 
     if (node->id == facts->core.own_id && facts->services.is_stopped)
@@ -68,7 +72,7 @@ static void consider_start(const struct facts *facts, const struct node_facts *n
             "Pacemaker is stopped here, and a reboot starts it, which may get an old copy promoted. Ask a "
             "node that runs Pacemaker, with `quorate can-stop %s`. If none does, run `quorate doctor`.",
             words_shell(node->name).text);
-    else if ((is_stopped || !node->is_member) && !outages_have_primary(facts))
+    else if ((is_stopped || !node->is_member || is_down) && !outages_have_primary(facts))
         SAY(why.text,
             "No primary is known to run, so a reboot may get an old copy promoted. Run `quorate doctor`.");
     if (why.text[0] != '\0')

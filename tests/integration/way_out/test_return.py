@@ -123,7 +123,7 @@ def test_pair_whose_preference_we_cannot_read__recipe_loses_no_write(lab, case):
 
     assert site.wait(60, lambda: site.may_stop(2, 2))
     if guides.REBOOTS not in (refusal := run_recipe()):
-        assert "No. When n1 returns, Pacemaker would promote db there" in refusal
+        assert "No. When n1 returns, Pacemaker would demote db" in refusal
         site.set_to_zero("site", "rsc_location" if case == "address_leads" else "rule")
         site.change("crm_attribute -t rsc_defaults -n resource-stickiness -v 100")
         assert site.wait(120, lambda: guides.REBOOTS in run_recipe()), "the recipe still refuses"
