@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Code has the version as PACKAGE_VERSION. CONTRIBUTING.md lists the other files that repeat it.
 AC_PREREQ([2.71])
-AC_INIT([quorate], [0.3.2])
+AC_INIT([quorate], [0.3.3])
 AC_CONFIG_SRCDIR([common/base/err.h])
 
 AC_CONFIG_AUX_DIR([build-aux])

@@ -7,7 +7,7 @@
 %global completions %{_datadir}/bash-completion/completions
 
 Name:           quorate
-Version:        0.3.2
+Version:        0.3.3
 Release:        1%{?dist}
 Summary:        Sets up, explains and monitors the quorum of a Corosync cluster
 License:        BSD-3-Clause
@@ -104,6 +104,9 @@ systemd-sysusers corosync-qnetd.conf
 %{_mandir}/man8/corosync-qdevice*
 
 %changelog
+* Sun Jan 10 2027 Quorate maintainers <maintainers@quorate.example> - 0.3.3-1
+- Fixes for advice that could lose writes. Read CHANGELOG.md before you upgrade.
+
 * Sun Jan 10 2027 Quorate maintainers <maintainers@quorate.example> - 0.3.2-1
 - Fixes for advice that could lose writes. Read CHANGELOG.md before you upgrade.
 
