@@ -66,7 +66,7 @@ def _preference(is_harmful, *arguments, **more):
     mysql=_preference(True, _prefer(1, 50), db=_REDIS.replace("redis", "mysql")),
     mariadb=_preference(True, _prefer(1, 150), db=_REDIS.replace("redis", "mariadb"), score=100),
     valkey=_preference(True, _prefer(1, 50), db=_REDIS.replace("redis", "valkey")),
-    role_in_small_letters=_preference(True, _rule(_IS_N1, 'role="master"')),
+    role_in_small_letters=_preference(True, _rule(_IS_N1, 'role="master"'), _stickiness(100)),
     old_role_name=_preference(True, _prefer(1, 50, "Master")),
     of_the_primitive=_preference(True, _prefer(1, 50, resource="db")),
     in_group=_preference(True, _prefer(1, 5000), db=_GROUPED),
